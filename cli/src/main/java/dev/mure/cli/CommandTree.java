@@ -17,6 +17,7 @@ import dev.mure.cli.command.network.NetworkCommands;
 import dev.mure.cli.command.node.NodeCommands;
 import dev.mure.cli.command.rollout.RolloutCommands;
 import dev.mure.cli.command.service.ServiceCommands;
+import dev.mure.cli.command.stack.StackCommands;
 import dev.mure.cli.command.swarm.SwarmCommands;
 import dev.mure.cli.command.version.Version;
 import dev.mure.cli.command.volume.VolumeCommands;
@@ -38,7 +39,8 @@ final class CommandTree {
     static final String NAME = "mure";
 
     private static final List<String> NOUNS =
-            List.of("service", "rollout", "exec", "forward", "secret", "config", "network", "volume", "node", "swarm",
+            List.of("service", "stack", "rollout", "exec", "forward", "secret", "config", "network", "volume", "node",
+                    "swarm",
                     "context",
                     "explain", "events", "doctor",
                     "manager",
@@ -130,6 +132,7 @@ final class CommandTree {
     private static @Nullable CommandGroup group(String noun) {
         return switch (noun) {
             case "service" -> new ServiceCommands();
+            case "stack" -> new StackCommands();
             case "rollout" -> new RolloutCommands();
             case "secret" -> new FileCommands(Noun.SECRET);
             case "config" -> new FileCommands(Noun.CONFIG);

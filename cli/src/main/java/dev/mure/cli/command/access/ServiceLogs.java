@@ -11,14 +11,39 @@ import dev.mure.v1.ReadLogsResponse;
 import java.time.Instant;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure service logs}: what the tasks of a service wrote, on whatever nodes. */
+/** {@code mure service logs} and {@code mure stack logs}: what tasks wrote, on whatever nodes. */
 public final class ServiceLogs implements Command {
+    private static final String MORE =
+            "Lines of all nodes come in the order of time. A node that can't be reached is named, and the others go on."
+                    + " Lines that tasks wrote to their standard error go to that of this command.";
+
+    private final boolean ofStack;
+
+    private ServiceLogs(boolean ofStack) {
+        this.ofStack = ofStack;
+    }
+
+    /** Of one service, or one of its tasks. */
+    public static ServiceLogs ofService() {
+        return new ServiceLogs(false);
+    }
+
+    /** Of all services of a stack. */
+    public static ServiceLogs ofStack() {
+        return new ServiceLogs(true);
+    }
+
+    private FlagSpecs begin() {
+        return ofStack
+                ? FlagSpecs.command("[OPTIONS] STACK", "Print what the services of a stack wrote.", "", MORE)
+                : FlagSpecs.command("[OPTIONS] SERVICE|TASK", "Print what the tasks of a service, or one task, wrote.",
+                        "",
+                        MORE);
+    }
+
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] SERVICE|TASK", "Print what the tasks of a service, or one task, wrote.", "",
-                "Lines of all nodes come in the order of time. A node that can't be reached is named, and the others go on."
-                        + " Lines that tasks wrote to their standard error go to that of this command.")
-                .flag("-f", "--follow", "Go on with what they write.")
+        return begin().flag("-f", "--follow", "Go on with what they write.")
                 .value("-n", "--tail", "NUMBER", "Only so many of the last lines of each task. Default: all.")
                 .value("--since", "TIME", "Nothing older: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
                         + " minutes ago.")
@@ -34,14 +59,17 @@ public final class ServiceLogs implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        ReadLogsRequest request = ReadLogsRequest.newBuilder()
-                .setTarget(flags.onlyArgument("SERVICE|TASK"))
-                .setRange(range(flags, invocation.environment().time().now()))
-                .build();
+        ReadLogsRequest.Builder request =
+                ReadLogsRequest.newBuilder().setRange(range(flags, invocation.environment().time().now()));
+        if (ofStack) {
+            request.setStack(flags.onlyArgument("STACK"));
+        } else {
+            request.setTarget(flags.onlyArgument("SERVICE|TASK"));
+        }
         LogPrinter printer = new LogPrinter(invocation.environment(),
                 new LogPrinter.Style(flags.isSet("--raw"), flags.isSet("--timestamps"), flags.isSet("--details"),
                         !flags.isSet("--no-task-ids"), flags.isSet("--no-trunc"), !flags.isSet("--no-resolve")));
-        new LogReader(invocation.client(), invocation.environment().time(), request)
+        new LogReader(invocation.client(), invocation.environment().time(), request.build())
                 .read(answer -> print(answer, printer, invocation));
         printer.endLine();
         return ExitCode.OK;

@@ -24,7 +24,7 @@ public final class ServiceCommands implements CommandGroup {
             case "create" -> new ServiceCreate();
             case "history" -> new ServiceHistory();
             case "inspect" -> new ServiceInspect();
-            case "logs" -> new ServiceLogs();
+            case "logs" -> ServiceLogs.ofService();
             case "ls", "list" -> new ServiceList();
             case "ps" -> new ServiceTasks();
             case "rm", "remove" -> new ServiceRemove();

@@ -7,11 +7,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Formats;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
-import dev.mure.cli.format.Listing;
-import dev.mure.cli.format.NaturalOrder;
-import dev.mure.cli.format.Ports;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.docker.DockerText;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.ServiceView;
@@ -46,61 +42,10 @@ final class ServiceList implements Command {
         ListServicesResponse response = invocation.client().call(request, ListServicesResponse.getDefaultInstance());
         StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
         for (ServiceView service : response.getServicesList()) {
-            if (modes.isEmpty() || modes.contains(mode(service).replace(' ', '-'))) {
+            if (modes.isEmpty() || modes.contains(ServiceTable.mode(service).replace(' ', '-'))) {
                 services.add(service);
             }
         }
-        services.sort((left, right) -> NaturalOrder.compare(left.getSpec().getName(), right.getSpec().getName()));
-        if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            for (ServiceView service : services) {
-                invocation.out().append(DockerText.shortId(service.getId())).append('\n');
-            }
-            return ExitCode.OK;
-        }
-        Listing listing = new Listing(List.of(new Listing.Column("ID", "ID"), new Listing.Column("Name", "NAME"),
-                new Listing.Column("Mode", "MODE"), new Listing.Column("Replicas", "REPLICAS"),
-                new Listing.Column("Image", "IMAGE"),
-                new Listing.Column("Ports", "PORTS"), new Listing.Column("Error", "ERROR", hasTrouble(services))));
-        for (ServiceView service : services) {
-            listing.add(DockerText.shortId(service.getId()), service.getSpec().getName(), mode(service),
-                    replicas(service),
-                    DockerText.familiar(service.getSpec().getTask().getContainer().getImage()),
-                    Ports.printRanges(service.getSpec().getEndpoint().getPortsList()),
-                    service.getTrouble().isEmpty() ? "" : "\"" + service.getTrouble().replace('\n', ' ') + "\"");
-        }
-        return Formats.print(listing, invocation);
-    }
-
-    /** While nothing is wrong the table is Docker's. */
-    private static boolean hasTrouble(List<ServiceView> services) {
-        for (ServiceView service : services) {
-            if (!service.getTrouble().isEmpty()) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private static String mode(ServiceView service) {
-        return switch (service.getSpec().getModeCase()) {
-            case REPLICATED, MODE_NOT_SET -> "replicated";
-            case GLOBAL -> "global";
-            case REPLICATED_JOB -> "replicated job";
-            case GLOBAL_JOB -> "global job";
-        };
-    }
-
-    /** Docker's words, which leave the most on a node out where a job has more to say. */
-    private static String replicas(ServiceView service) {
-        String running = service.getRunningTasks() + "/" + service.getDesiredTasks();
-        int perNode = service.getSpec().getTask().getPlacement().getMaxReplicas();
-        return switch (service.getSpec().getModeCase()) {
-            case REPLICATED_JOB -> running + " (" + service.getCompletedTasks() + "/"
-                    + service.getSpec().getReplicatedJob().getTotalCompletions() + " completed)";
-            case GLOBAL_JOB -> running + " (" + service.getCompletedTasks() + "/"
-                    + (service.getDesiredTasks() + service.getCompletedTasks()) + " completed)";
-            case REPLICATED, GLOBAL, MODE_NOT_SET ->
-                    running + (perNode == 0 ? "" : " (max " + perNode + " per node)");
-        };
+        return ServiceTable.print(services, invocation);
     }
 }

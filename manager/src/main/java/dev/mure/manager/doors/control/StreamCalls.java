@@ -7,6 +7,7 @@ import dev.mure.manager.doors.streams.AgentStreams;
 import dev.mure.manager.doors.streams.TaskCommands;
 import dev.mure.manager.doors.streams.TaskLogs;
 import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ReadLog;
@@ -44,7 +45,7 @@ public final class StreamCalls implements ControlMethods.Subject {
 
     private void readLogs(ReadLogsRequest request, StreamObserver<ReadLogsResponse> out) {
         try {
-            logs.read(selection(state.current(), request.getTarget()), request.getRange(),
+            logs.read(selection(state.current(), request), request.getRange(),
                     request.getReceivedList().stream()
                             .collect(Collectors.toMap(ReadLog::getTaskId, ReadLog::getPosition, (_, last) -> last)),
                     out);
@@ -53,11 +54,26 @@ public final class StreamCalls implements ControlMethods.Subject {
         }
     }
 
-    private static TaskLogs.Selection selection(ClusterState state, String target) throws Refusal {
-        Optional<Task> task = task(state, target);
-        return task.isPresent()
-                ? new TaskLogs.Selection(task.get().getServiceId(), Optional.of(task.get().getId()))
-                : new TaskLogs.Selection(service(state, target).getId(), Optional.empty());
+    private static TaskLogs.Selection selection(ClusterState state, ReadLogsRequest request) throws Refusal {
+        if (!request.getStack().isEmpty()) {
+            RequestChecks.require(request.getTarget().isEmpty(), "target: a stack is given as well: say one of them");
+            if (servicesOf(state, request.getStack()).isEmpty()) {
+                throw new Refusal(Refusal.Kind.NOT_FOUND, "no such stack: " + Lookup.plain(request.getStack()));
+            }
+            return new TaskLogs.Selection(at -> servicesOf(at, request.getStack()), Optional.empty());
+        }
+        Optional<Task> task = task(state, request.getTarget());
+        String service =
+                task.isPresent() ? task.get().getServiceId() : service(state, request.getTarget()).getId();
+        return new TaskLogs.Selection(_ -> List.of(service), task.map(Task::getId));
+    }
+
+    private static List<String> servicesOf(ClusterState state, String stack) {
+        return state.services()
+                .stream()
+                .filter(service -> StackLabel.names(service.getLabelsList(), stack))
+                .map(Service::getId)
+                .toList();
     }
 
     /** By the name of its slot, its id, or how that begins; services come first. */

@@ -25,13 +25,16 @@ import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 
 /** Gives clients what tasks write. Each reader has streams of its own to the agents, and so is as slow or as quick as it likes. */
 public final class TaskLogs {
@@ -42,12 +45,15 @@ public final class TaskLogs {
     /**
      * The tasks whose output is wanted.
      *
-     * @param taskId empty: all of the service
+     * @param serviceIds of the services that they belong to
+     * @param taskId empty: all of them
      */
-    public record Selection(String serviceId, Optional<String> taskId) {
+    public record Selection(Function<ClusterState, List<String>> serviceIds, Optional<String> taskId) {
 
         private Collection<Task> tasks(ClusterState state) {
-            return taskId.isPresent() ? state.task(taskId.get()).stream().toList() : state.tasksOfService(serviceId);
+            return taskId.isPresent()
+                    ? state.task(taskId.get()).stream().toList()
+                    : serviceIds.apply(state).stream().flatMap(id -> state.tasksOfService(id).stream()).toList();
         }
 
         /** Whether others may still begin to write. */
@@ -56,7 +62,8 @@ public final class TaskLogs {
                     ? state.task(taskId.get())
                             .filter(task -> !hasLog(task) && !TaskStates.ended(task.getStatus().getState()))
                             .isPresent()
-                    : state.service(serviceId).filter(service -> !service.getRemoved()).isPresent();
+                    : serviceIds.apply(state).stream().flatMap(id -> state.service(id).stream())
+                            .anyMatch(service -> !service.getRemoved());
         }
     }
 
@@ -144,7 +151,8 @@ public final class TaskLogs {
         /** Adds the tasks that there are and, if the client follows, those that come. */
         private void look(ExecutorService threads) {
             try (AppliedState.Changes changes = state.subscribe("logs",
-                    delta -> delta.restored() || delta.services().contains(selection.serviceId))) {
+                    delta -> delta.restored()
+                            || !Collections.disjoint(delta.services(), selection.serviceIds.apply(state.current())))) {
                 while (true) {
                     ClusterState now = state.current();
                     known.removeIf(id -> now.task(id).isEmpty());

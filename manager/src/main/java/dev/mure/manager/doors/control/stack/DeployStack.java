@@ -17,6 +17,7 @@ import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.spec.SpecValidation;
+import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateServiceResponse;

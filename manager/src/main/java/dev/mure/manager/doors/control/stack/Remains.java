@@ -3,6 +3,7 @@ package dev.mure.manager.doors.control.stack;
 import dev.mure.manager.doors.control.object.RemoveFile;
 import dev.mure.manager.doors.control.object.RemoveNetwork;
 import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;

@@ -24,7 +24,7 @@ record RollBackStack(String name, IdSource ids, String author) implements Decisi
                 .orElseThrow(() -> new Refusal(Refusal.Kind.FAILED_PRECONDITION, "stack " + Lookup.plain(name)
                         + " has no deployment that could be taken back"));
         Series series = new Series(pending, nowMillis);
-        StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure();
+        StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();
         new TurnBack(series, ids).begin(rollout, "manually requested rollback");
         Stack.Builder next = stack.toBuilder().setRollout(rollout);
         if (!target.equals(stack.getRollout())) {

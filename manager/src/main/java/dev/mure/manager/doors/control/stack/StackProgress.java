@@ -85,7 +85,7 @@ record StackProgress(String id, IdSource ids) implements Decision<Boolean> {
             for (StackStep.Builder step : rollout.getStepsBuilderList()) {
                 Optional<Standing> standing = standing(step, false);
                 if (standing.filter(found -> found.kind() == Standing.Kind.FAILED).isPresent()) {
-                    turnBack(standing.get());
+                    turnBack(step.getServiceName(), standing.get());
                     return;
                 }
                 if (step.hasNext() && step.getBegunClockMillis() == 0 && isFree(step)) {
@@ -109,8 +109,8 @@ record StackProgress(String id, IdSource ids) implements Decision<Boolean> {
                 step.setBegunClockMillis(now);
                 return true;
             } catch (Refusal refusal) {
-                turnBack(new Standing(Standing.Kind.FAILED, step.getServiceName() + ": " + refusal.getMessage(),
-                        Optional.empty()));
+                turnBack(step.getServiceName(), new Standing(Standing.Kind.FAILED,
+                        step.getServiceName() + ": " + refusal.getMessage(), Optional.empty()));
                 return false;
             }
         }
@@ -146,7 +146,8 @@ record StackProgress(String id, IdSource ids) implements Decision<Boolean> {
             rollout.setState(state).setEndedAt(StateTime.wallTime(series.state(), series.nowMillis()));
         }
 
-        private void turnBack(Standing failed) {
+        private void turnBack(String service, Standing failed) {
+            rollout.setFailedService(service);
             failed.failure().ifPresent(rollout::setFailure);
             new TurnBack(series, ids).begin(rollout, failed.words());
         }

@@ -5,6 +5,7 @@ import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.planning.stack.Standing;
 import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
@@ -79,9 +80,13 @@ final class Stacks {
                 .setState(rollout.getState())
                 .setMessage(rollout.getMessage())
                 .setAuthor(rollout.getAuthor())
+                .setFailedService(rollout.getFailedService())
                 .setCanRollBack(known.flatMap(RollBackStack::target).isPresent());
         if (rollout.hasStartedAt()) {
             view.setStartedAt(rollout.getStartedAt());
+        }
+        if (rollout.hasFailure()) {
+            view.setFailure(rollout.getFailure());
         }
         if (rollout.hasEndedAt()) {
             view.setEndedAt(rollout.getEndedAt());

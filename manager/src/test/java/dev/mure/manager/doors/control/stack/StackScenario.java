@@ -23,6 +23,7 @@ import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackView;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -55,7 +56,8 @@ final class StackScenario {
     /** A config that the service gets. */
     StackScenario config(String name, String content, String service) {
         configs.put(name, content);
-        services.get(service).getSpecBuilder().getTaskBuilder().getContainerBuilder().clearConfigs()
+        Objects.requireNonNull(services.get(service)).getSpecBuilder().getTaskBuilder().getContainerBuilder()
+                .clearConfigs()
                 .addConfigs(ConfigReference.newBuilder().setConfigName("shop_" + name));
         return this;
     }

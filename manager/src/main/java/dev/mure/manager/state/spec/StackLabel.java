@@ -1,4 +1,4 @@
-package dev.mure.manager.doors.control.stack;
+package dev.mure.manager.state.spec;
 
 import dev.mure.v1.Label;
 import java.util.Collection;
@@ -8,22 +8,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** What is in a stack says so by Docker's label, whoever made it. */
-final class StackLabel {
+public final class StackLabel {
 
     private static final String KEY = "com.docker.stack.namespace";
 
     private StackLabel() {}
 
-    static Optional<String> in(Collection<Label> labels) {
+    public static Optional<String> in(Collection<Label> labels) {
         return labels.stream().filter(label -> label.getKey().equals(KEY)).map(Label::getValue).findFirst();
     }
 
-    static boolean names(Collection<Label> labels, String stack) {
+    public static boolean names(Collection<Label> labels, String stack) {
         return in(labels).filter(stack::equals).isPresent();
     }
 
     /** The labels with that of the stack in the place of another one. */
-    static List<Label> with(Collection<Label> labels, String stack) {
+    public static List<Label> with(Collection<Label> labels, String stack) {
         return Stream.concat(labels.stream().filter(label -> !label.getKey().equals(KEY)),
                 Stream.of(Label.newBuilder().setKey(KEY).setValue(stack).build()))
                 .sorted(Comparator.comparing(Label::getKey))

@@ -1,0 +1,33 @@
+package dev.mure.cli.command.stack;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.CommandGroup;
+import dev.mure.cli.command.access.ServiceLogs;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The noun {@code stack}. */
+public final class StackCommands implements CommandGroup {
+    @Override
+    public String description() {
+        return "Deploy an application from compose files, look at it, take it back and remove it.";
+    }
+
+    @Override
+    public List<String> verbs() {
+        return List.of("logs", "ls", "ps", "rm", "rollback", "services");
+    }
+
+    @Override
+    public @Nullable Command verb(String name) {
+        return switch (name) {
+            case "logs" -> ServiceLogs.ofStack();
+            case "ls", "list" -> new StackList();
+            case "ps" -> new StackTasks();
+            case "rm", "remove", "down" -> new StackRemove();
+            case "rollback" -> new StackRollback();
+            case "services" -> new StackServices();
+            default -> null;
+        };
+    }
+}

@@ -1,0 +1,51 @@
+package dev.mure.cli.command.stack;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.StaleReads;
+import dev.mure.cli.format.Listing;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.ListStacksRequest;
+import dev.mure.v1.ListStacksResponse;
+import dev.mure.v1.StackView;
+import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure stack ls}. */
+final class StackList implements Command {
+    @Override
+    public CommandSpec spec() {
+        return StaleReads
+                .declare(Formats.declareForTables(FlagSpecs.command("[OPTIONS]", "List stacks."), "Print only names."))
+                .aliases("list")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        flags.noArguments();
+        ListStacksResponse response = invocation.client()
+                .call(ListStacksRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
+                        ListStacksResponse.getDefaultInstance());
+        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        if (flags.isSet("--quiet") && flags.value("--format") == null) {
+            response.getStacksList().forEach(stack -> invocation.out().append(stack.getName()).append('\n'));
+            return ExitCode.OK;
+        }
+        boolean eventful = false;
+        for (StackView stack : response.getStacksList()) {
+            eventful |= !StackWords.state(stack).isEmpty();
+        }
+        // While nothing is to be told the table is Docker's.
+        Listing listing = new Listing(List.of(new Listing.Column("Name", "NAME"),
+                new Listing.Column("Services", "SERVICES"), new Listing.Column("State", "STATE", eventful)));
+        for (StackView stack : response.getStacksList()) {
+            listing.add(stack.getName(), Integer.toString(stack.getServicesCount()), StackWords.state(stack));
+        }
+        return Formats.print(listing, invocation);
+    }
+}

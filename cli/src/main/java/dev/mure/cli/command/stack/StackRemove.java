@@ -1,0 +1,47 @@
+package dev.mure.cli.command.stack;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.RemoveStackRequest;
+import dev.mure.v1.RemoveStackResponse;
+import dev.mure.v1.StackChange;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure stack rm}. */
+final class StackRemove implements Command {
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs
+                .command("STACK [STACK...]",
+                        "Remove one or more stacks: their services, secrets, configs and networks. Volumes stay.")
+                .aliases("remove", "down")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        ExitCode exitCode = ExitCode.OK;
+        for (String stack : invocation.flags().someArguments("STACK")) {
+            try {
+                RemoveStackResponse removed = invocation.client()
+                        .call(RemoveStackRequest.newBuilder().setRequest(invocation.newRequest(0)).setStack(stack)
+                                .build(), RemoveStackResponse.getDefaultInstance());
+                for (StackChange change : removed.getChangesList()) {
+                    invocation.out().append("Removing ").append(change.getKind()).append(' ').append(change.getName())
+                            .append('\n');
+                }
+            } catch (ControlException e) {
+                if (e.code() != Code.NOT_FOUND) {
+                    throw e;
+                }
+                ExitCode _ = StackMembers.nothingIn(stack, invocation);
+                exitCode = ExitCode.FAILURE;
+            }
+        }
+        return exitCode;
+    }
+}

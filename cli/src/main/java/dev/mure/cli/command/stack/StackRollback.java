@@ -1,0 +1,28 @@
+package dev.mure.cli.command.stack;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.RollBackStackRequest;
+import dev.mure.v1.RollBackStackResponse;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure stack rollback}. */
+final class StackRollback implements Command {
+    @Override
+    public CommandSpec spec() {
+        return FollowedStack.declare(FlagSpecs.command("[OPTIONS] STACK",
+                "Take the last deployment of a stack back: all of its services, at once.", "",
+                "New services are removed, removed ones come back. Volumes stay, and so does what jobs did.")).build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        String stack = invocation.flags().onlyArgument("STACK");
+        RollBackStackResponse _ = invocation.client()
+                .call(RollBackStackRequest.newBuilder().setRequest(invocation.newRequest(0)).setStack(stack).build(),
+                        RollBackStackResponse.getDefaultInstance());
+        return new FollowedStack(invocation, stack).takenBack();
+    }
+}

@@ -1,0 +1,43 @@
+package dev.mure.cli.command.stack;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.StaleReads;
+import dev.mure.cli.command.service.ServiceTable;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.ListServicesRequest;
+import dev.mure.v1.ListServicesResponse;
+import java.util.ArrayList;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure stack services}. */
+final class StackServices implements Command {
+    @Override
+    public CommandSpec spec() {
+        return StaleReads.declare(Formats.declareForLists(
+                FlagSpecs.command("[OPTIONS] STACK", "List the services of a stack."), "id, label, name")).build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        String stack = flags.onlyArgument("STACK");
+        Filters filters = new Filters(flags, "id", "label", "name");
+        ListServicesResponse response = invocation.client().call(ListServicesRequest.newBuilder()
+                .addAllIds(filters.of("id"))
+                .addAllNames(filters.of("name"))
+                .addAllLabels(filters.of("label"))
+                .addLabels(StackMembers.LABEL + '=' + stack)
+                .setConsistency(StaleReads.consistency(flags))
+                .build(), ListServicesResponse.getDefaultInstance());
+        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        if (response.getServicesCount() == 0) {
+            return StackMembers.nothingIn(stack, invocation);
+        }
+        return ServiceTable.print(new ArrayList<>(response.getServicesList()), invocation);
+    }
+}

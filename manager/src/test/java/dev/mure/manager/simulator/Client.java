@@ -62,6 +62,10 @@ final class Client {
         if (files.isPresent()) {
             return files.get();
         }
+        Optional<List<Mutation>> stacks = world.stacks().change(state, nowMillis);
+        if (stacks.isPresent()) {
+            return stacks.get();
+        }
         List<Service> services = state.services().stream().filter(service -> !service.getRemoved()).toList();
         if (services.isEmpty() || (services.size() < MOST_SERVICES && random.nextInt(10) == 0)) {
             return create(state);

@@ -52,6 +52,7 @@ final class Leader {
     private ClusterState pending;
     private boolean deposed;
     private boolean lookingAtStops;
+    private boolean lookingAtStacks;
 
     Leader(World world, long term, IdSource ids) {
         this.world = world;
@@ -143,6 +144,18 @@ final class Leader {
             world.timeline().after(50, () -> {
                 lookingAtStops = false;
                 letStopsGoOn();
+            });
+        }
+    }
+
+    /** Looks again and again while one is under way. */
+    void letStacksGoOn() {
+        if (!lookingAtStacks && !deposed && world.stacks().areUnderWay(world.log().state())) {
+            lookingAtStacks = true;
+            decideForUser(world.stacks()::progress);
+            world.timeline().after(300, () -> {
+                lookingAtStacks = false;
+                letStacksGoOn();
             });
         }
     }

@@ -65,6 +65,7 @@ final class Quiescence {
             }
         }
         TaskFiles.inspect(state, world.agents(), problems);
+        world.stacks().inspect(state, problems);
         for (SimulatedAgent agent : world.agents()) {
             inspect(state, agent, problems);
         }

@@ -32,6 +32,7 @@ final class World {
     private final Volumes volumes;
     private final Networks networks;
     private final TaskFiles files;
+    private final Stacks stacks;
     private final SimulatedTraffic traffic;
     private final ReplicatedLog log = new ReplicatedLog(timeline);
     private final Invariants invariants;
@@ -58,6 +59,7 @@ final class World {
         volumes = new Volumes(seed);
         networks = new Networks(seed);
         files = new TaskFiles(seed, trace, ids);
+        stacks = new Stacks(seed, trace, ids);
         traffic = new SimulatedTraffic(this, seed);
         invariants = new Invariants(trace, volumes);
         client = new Client(this, ids);
@@ -72,6 +74,7 @@ final class World {
         log.listen(networks::applied);
         log.listen(files::applied);
         log.listen((before, after, transaction) -> withLeader(Leader::letStopsGoOn));
+        log.listen((before, after, transaction) -> withLeader(Leader::letStacksGoOn));
     }
 
     /** Lives the history: trouble first, then calm. Throws when an invariant breaks. */
@@ -246,6 +249,10 @@ final class World {
 
     TaskFiles files() {
         return files;
+    }
+
+    Stacks stacks() {
+        return stacks;
     }
 
     SimulatedTraffic traffic() {

@@ -4,19 +4,25 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.following.Background;
 import dev.mure.cli.format.FailureReport;
+import dev.mure.cli.process.CommandFailure;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.progress.RedrawnLines;
 import dev.mure.v1.ListStacksRequest;
 import dev.mure.v1.ListStacksResponse;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** Shows how a stack is changed, service by service, until that is over. */
 final class FollowedStack {
     private static final Duration LOOK = Duration.ofMillis(300);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Pattern TIME = Pattern.compile("\\b([0-9.]+(h|ms|m|s))+\\b");
 
     private final Invocation invocation;
     private final String name;
@@ -37,53 +43,87 @@ final class FollowedStack {
     }
 
     /** After a deployment. */
-    ExitCode deployed() {
-        return follow(false);
+    ExitCode deployed(long rolloutIndex) {
+        return follow(rolloutIndex, false);
     }
 
     /** After a rollback. */
-    ExitCode takenBack() {
-        return follow(true);
+    ExitCode takenBack(long rolloutIndex) {
+        return follow(rolloutIndex, true);
     }
 
-    private ExitCode follow(boolean back) {
+    private ExitCode follow(long rolloutIndex, boolean back) {
         return invocation.flags().isSet("--detach")
                 ? ExitCode.OK
-                : Background.show(invocation.environment(), "mure stack ls", () -> watch(back));
+                : Background.show(invocation.environment(), "mure stack ls", () -> end(watch(rolloutIndex), back));
     }
 
-    private ExitCode watch(boolean back) {
+    private StackView watch(long rolloutIndex) {
         while (true) {
-            StackView stack = invocation.client()
-                    .call(ListStacksRequest.newBuilder().addNames(name).build(),
-                            ListStacksResponse.getDefaultInstance())
-                    .getStacks(0);
+            StackView stack = look();
+            if (stack.getRolloutIndex() != rolloutIndex) {
+                throw new CommandFailure(ExitCode.FAILURE, "stack " + name + " was changed again meanwhile by "
+                        + stack.getAuthor() + ": 'mure stack ls' shows what becomes of it");
+            }
             show(stack);
-            switch (stack.getState()) {
-                case ROLLOUT_STATE_COMPLETED, ROLLOUT_STATE_UNSPECIFIED, UNRECOGNIZED -> {
-                    return ExitCode.OK;
+            if (stack.getState() != RolloutState.ROLLOUT_STATE_UPDATING
+                    && stack.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
+                return stack;
+            }
+            invocation.environment().time().pause(LOOK);
+        }
+    }
+
+    /** Managers that are away are waited for; and to end with "nothing was changed" would be wrong by now. */
+    private StackView look() {
+        TimeSource time = invocation.environment().time();
+        long since = time.nanoTime();
+        while (true) {
+            try {
+                return invocation.client()
+                        .call(ListStacksRequest.newBuilder().addNames(name).build(),
+                                ListStacksResponse.getDefaultInstance())
+                        .getStacks(0);
+            } catch (CommandFailure e) {
+                if (!e.exitCode().equals(ExitCode.UNREACHABLE)) {
+                    throw e;
                 }
-                case ROLLOUT_STATE_ROLLBACK_COMPLETED -> {
-                    return back ? ExitCode.OK : report(stack, ExitCode.ROLLED_BACK);
+                if (time.nanoTime() - since > PATIENCE.toNanos()) {
+                    throw invocation.client().lostContact(String.valueOf(e.getMessage()));
                 }
-                case ROLLOUT_STATE_ROLLBACK_PAUSED -> {
-                    return report(stack, ExitCode.ROLLBACK_FAILED);
-                }
-                case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_PAUSED, ROLLOUT_STATE_ROLLBACK_STARTED ->
-                        invocation.environment().time().pause(LOOK);
+                time.pause(LOOK);
             }
         }
     }
 
-    private ExitCode report(StackView stack, ExitCode exitCode) {
-        invocation.out().flush();
-        List<String> failure = FailureReport.of(stack.getFailedService(), stack.getFailure());
-        invocation.err().append("mure: stack ").append(name).append(exitCode.equals(ExitCode.ROLLED_BACK)
-                ? " was taken back: "
-                : " stopped on the way back: ").append(stack.getMessage()).append('\n');
-        for (String line : failure.subList(Math.min(1, failure.size()), failure.size())) {
-            invocation.err().append(line).append('\n');
+    private ExitCode end(StackView stack, boolean back) {
+        return switch (stack.getState()) {
+            case ROLLOUT_STATE_PAUSED -> report(stack,
+                    "waits for " + stack.getMessage() + "; it goes on after 'mure rollout promote "
+                            + stack.getMessage().split(":", 2)[0] + "', and back with 'mure stack rollback " + name
+                            + "'",
+                    ExitCode.PAUSED);
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> report(stack, "could not go back whole: " + stack.getMessage()
+                    + "; 'mure stack rollback " + name + "' tries again", ExitCode.ROLLBACK_FAILED);
+            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> back
+                    ? done("taken back")
+                    : report(stack, "was taken back: " + stack.getMessage(), ExitCode.ROLLED_BACK);
+            default -> done("deployed");
+        };
+    }
+
+    private ExitCode done(String what) {
+        if (!invocation.flags().isSet("--quiet")) {
+            invocation.out().append("Stack " + name + " is " + what + "\n");
         }
+        return ExitCode.OK;
+    }
+
+    private ExitCode report(StackView stack, String what, ExitCode exitCode) {
+        invocation.out().flush();
+        invocation.warn(List.of("stack " + name + " " + what.replace('\n', ' ')));
+        FailureReport.of(stack.getFailedService(), stack.getFailure()).stream().skip(1)
+                .forEach(line -> invocation.err().append(line).append('\n'));
         return exitCode;
     }
 
@@ -100,20 +140,21 @@ final class FollowedStack {
             lines.add(service.getName() + ": " + " ".repeat(terminal ? width - service.getName().length() : 0)
                     + StackWords.of(service));
         }
-        String state = StackWords.state(stack);
-        if (!state.isEmpty() && !state.equals("updating")) {
-            lines.add(state);
+        if (stack.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
+            lines.addFirst(StackWords.state(stack));
         }
         if (terminal) {
             screen.show(lines);
             return;
         }
-        for (String line : lines) {
-            if (!shown.contains(line)) {
-                invocation.out().append(line).append('\n');
+        // A time that runs down is no news.
+        List<String> news = lines.stream().map(line -> TIME.matcher(line).replaceAll("")).toList();
+        for (int i = 0; i < lines.size(); i++) {
+            if (!shown.contains(news.get(i))) {
+                invocation.out().append(lines.get(i)).append('\n');
             }
         }
         invocation.out().flush();
-        shown = lines;
+        shown = news;
     }
 }

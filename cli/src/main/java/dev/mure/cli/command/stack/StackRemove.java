@@ -31,8 +31,8 @@ final class StackRemove implements Command {
                         .call(RemoveStackRequest.newBuilder().setRequest(invocation.newRequest(0)).setStack(stack)
                                 .build(), RemoveStackResponse.getDefaultInstance());
                 for (StackChange change : removed.getChangesList()) {
-                    invocation.out().append("Removing ").append(change.getKind()).append(' ').append(change.getName())
-                            .append('\n');
+                    invocation.out().append(StackWords.doing(change))
+                            .append(change.getEffect() == StackChange.Effect.LEFT ? ": others use it\n" : "\n");
                 }
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND) {

@@ -20,9 +20,9 @@ final class StackRollback implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         String stack = invocation.flags().onlyArgument("STACK");
-        RollBackStackResponse _ = invocation.client()
+        RollBackStackResponse begun = invocation.client()
                 .call(RollBackStackRequest.newBuilder().setRequest(invocation.newRequest(0)).setStack(stack).build(),
                         RollBackStackResponse.getDefaultInstance());
-        return new FollowedStack(invocation, stack).takenBack();
+        return new FollowedStack(invocation, stack).takenBack(begun.getRolloutIndex());
     }
 }

@@ -1,7 +1,10 @@
 package dev.mure.cli.command.stack;
 
+import dev.mure.v1.StackChange;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;
+import java.util.ArrayList;
+import java.util.List;
 
 /** What becomes of a stack, in words. */
 final class StackWords {
@@ -9,24 +12,50 @@ final class StackWords {
 
     /** Empty while there is nothing to tell. */
     static String state(StackView stack) {
+        String why = ": " + stack.getMessage().replace('\n', ' ');
         return switch (stack.getState()) {
             case ROLLOUT_STATE_UPDATING -> "updating";
-            case ROLLOUT_STATE_PAUSED -> "paused";
-            case ROLLOUT_STATE_ROLLBACK_STARTED -> "going back: " + stack.getMessage();
-            case ROLLOUT_STATE_ROLLBACK_PAUSED -> "stopped on the way back: " + stack.getMessage();
-            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> "taken back: " + stack.getMessage();
+            case ROLLOUT_STATE_PAUSED -> "paused" + why;
+            case ROLLOUT_STATE_ROLLBACK_STARTED -> "going back" + why;
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> "could not go back whole" + why;
+            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> "taken back" + why;
             case ROLLOUT_STATE_COMPLETED, ROLLOUT_STATE_UNSPECIFIED, UNRECOGNIZED -> "";
         };
     }
 
     /** A line for a service while the stack is under way. */
     static String of(StackServiceView service) {
-        String running = service.getRunningTasks() + "/" + service.getDesiredTasks();
-        String more = service.getMessage().isEmpty() ? "" : "  " + service.getMessage().replace('\n', ' ');
-        return switch (service.getProgress()) {
-            case WAITING -> service.getMessage();
-            case DONE, UNRECOGNIZED -> running;
-            case UNDER_WAY, FAILED -> running + more;
+        String message = service.getMessage().replace('\n', ' ');
+        return service.getGoodTasks() + "/" + service.getDesiredTasks() + "  " + switch (service.getProgress()) {
+            case WAITING -> (service.getGoes() ? "to be removed, " : "") + (message.isEmpty() ? "next" : message);
+            case UNDER_WAY -> service.getGoes() ? "being removed" : message.isEmpty() ? "under way" : message;
+            case FAILED -> "failed";
+            case DONE, UNRECOGNIZED -> "done";
         };
+    }
+
+    /** What is being done, as Docker says it. */
+    static String doing(StackChange change) {
+        return switch (change.getEffect()) {
+            case CREATED -> "Creating ";
+            case CHANGED -> "Updating ";
+            case REMOVED -> "Removing ";
+            case LEFT, UNCHANGED, UNRECOGNIZED -> "Keeping ";
+        } + change.getKind() + " " + change.getName();
+    }
+
+    /** What would be done, and below it why. */
+    static List<String> planned(StackChange change) {
+        String effect = switch (change.getEffect()) {
+            case CREATED -> "new";
+            case CHANGED -> "changed";
+            case REMOVED, LEFT -> "gone";
+            case UNCHANGED, UNRECOGNIZED -> "unchanged";
+        };
+        List<String> lines = new ArrayList<>();
+        lines.add("%-9s  %-7s  %s%s".formatted(effect, change.getKind(), change.getName(),
+                change.getEffect() == StackChange.Effect.LEFT ? " (stays without --prune)" : ""));
+        change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
+        return lines;
     }
 }

@@ -6,6 +6,7 @@ import dev.mure.docker.RandomName;
 import dev.mure.docker.RoundTrip;
 import dev.mure.docker.ServiceDocument;
 import dev.mure.docker.SpecReader;
+import dev.mure.manager.state.spec.DefaultNetwork;
 import dev.mure.manager.state.spec.PlaceLabels;
 import dev.mure.node.template.Document;
 import dev.mure.v1.ControlGrpc;
@@ -15,6 +16,7 @@ import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.ListNetworksRequest;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.NetworkView;
+import dev.mure.v1.NodeView;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.Rollout;
@@ -127,7 +129,7 @@ final class Services {
         if (spec.getName().isEmpty()) {
             spec.setName(RandomName.make(requests.random()));
         }
-        StackNetwork missing = StackNetwork.missing(request, read.spec());
+        DefaultNetwork missing = missingNetwork(request, read.spec());
         TaggedImage image = TaggedImage.of(spec.getTask().getContainer().getImage());
         spec.getTaskBuilder().getContainerBuilder().setImage(image.name());
         CreateServiceRequest.Builder creation = CreateServiceRequest.newBuilder()
@@ -142,7 +144,14 @@ final class Services {
                 .put("Warnings", warnings(read, missing, created.getWarningsList())));
     }
 
-    private static List<Object> warnings(SpecReader.Read read, StackNetwork missing, List<String> warnings) {
+    private static DefaultNetwork missingNetwork(DockerRequest request, ServiceSpec spec) throws DockerFault {
+        DefaultNetwork network = DefaultNetwork.of(spec);
+        return network.name().isEmpty()
+                ? network
+                : network.ifMissingOn(Nodes.all(request).stream().map(NodeView::getNode).toList());
+    }
+
+    private static List<Object> warnings(SpecReader.Read read, DefaultNetwork missing, List<String> warnings) {
         return Stream
                 .of(read.unknown().stream().map(field -> field + " has no effect here"), missing.warning().stream(),
                         warnings.stream())
@@ -164,7 +173,7 @@ final class Services {
         SpecReader.Read read = SpecReader.service(request.fields().json());
         ServiceView service = find(request, 0);
         ServiceSpec stored = PlaceLabels.without(service.getSpec());
-        StackNetwork missing = StackNetwork.missing(request, read.spec());
+        DefaultNetwork missing = missingNetwork(request, read.spec());
         ServiceSpec spec = RoundTrip.returned(stored, RoundTrip.shown(stored, service.getDesiredTasks()),
                 missing.without(read.spec()));
         TaggedImage image = TaggedImage.inPlaceOf(stored.getTask().getContainer().getImage(),

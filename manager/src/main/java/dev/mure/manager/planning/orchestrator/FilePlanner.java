@@ -10,10 +10,11 @@ import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Service;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Forgets older versions of secrets and configs that no kept revision refers to any more. */
+/** Forgets older versions of secrets and configs that no kept revision refers to any more, and no stack may go back to. */
 final class FilePlanner implements Planner {
 
     @Override
@@ -33,7 +34,11 @@ final class FilePlanner implements Planner {
                 .flatMap(service -> state.revisionsOf(service).stream())
                 .flatMap(revision -> FileReference.in(revision.getTask()))
                 .map(FileReference::id)
-                .collect(Collectors.toSet());
+                .collect(Collectors.toCollection(TreeSet::new));
+        state.objects(KindCase.STACK).stream().map(NamedObject::getStack).forEach(stack -> {
+            needed.addAll(stack.getRollout().getReplacedFileIdsList());
+            needed.addAll(stack.getPrevious().getReplacedFileIdsList());
+        });
         Plan.Draft plan = new Plan.Draft();
         superseded.stream().map(NamedObject::getId).filter(id -> !needed.contains(id)).forEach(plan::removeObject);
         return plan.build();

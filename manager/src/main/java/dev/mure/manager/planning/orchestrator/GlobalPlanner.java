@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * made and removed here, what runs in it is the business of rollout and restart, so a node event never moves a task past the limits
  * of an update. Where a node is down its slot stays: nothing could take its place.
  */
-final class GlobalPlanner implements Planner {
+public final class GlobalPlanner implements Planner {
 
     private final IdSource ids;
     private final int mostAtOnce;
@@ -107,6 +107,12 @@ final class GlobalPlanner implements Planner {
     private static boolean isRemembered(Service service, Slot slot) {
         return service.hasJob() && slot.wanted().isEmpty()
                 && slot.tasks().stream().anyMatch(task -> task.getRevision() == service.getRevision());
+    }
+
+    /** Whether it gets a slot anywhere. */
+    public static boolean hasNodes(ClusterState state, Service service) {
+        return state.currentRevision(service).map(revision -> revision.getTask().getPlacement())
+                .filter(placement -> state.nodes().stream().anyMatch(node -> mayGet(placement, node))).isPresent();
     }
 
     private static boolean mayKeep(Placement placement, Node node) {

@@ -2,43 +2,50 @@ package dev.mure.manager.planning.stack;
 
 import dev.mure.v1.StackStep;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.SequencedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
-/** In which order the services of a stack come: each after those that it depends on, else as they were named. */
-public final class StackOrder {
+/**
+ * In which order the services of a stack come: each after those that it depends on or takes something over from, else as they were named. What
+ * goes comes last, since others may need it until they are replaced.
+ *
+ * @param steps those that have a place
+ * @param circle services that wait for each other, as {@code a, b, a}; empty if all have a place
+ */
+public record StackOrder(List<StackStep> steps, List<String> circle) {
 
-    private final Map<String, StackStep> steps = new LinkedHashMap<>();
-    private final SequencedMap<String, StackStep> ordered = new LinkedHashMap<>();
-    private final List<String> path = new ArrayList<>();
-    private Optional<String> circle = Optional.empty();
-
-    private StackOrder(List<StackStep> unordered) {
-        unordered.forEach(step -> steps.put(step.getServiceName(), step));
-        unordered.forEach(this::visit);
-    }
-
-    public static List<StackStep> of(List<StackStep> steps) {
-        return List.copyOf(new StackOrder(steps).ordered.values());
-    }
-
-    /** Services that wait for each other, as {@code a, b, a}; empty if none do. */
-    public static Optional<String> circle(List<StackStep> steps) {
-        return new StackOrder(steps).circle;
-    }
-
-    private void visit(StackStep step) {
-        String name = step.getServiceName();
-        if (path.contains(name)) {
-            circle = Optional.of(String.join(", ", path.subList(path.indexOf(name), path.size())) + ", " + name);
-        } else if (!ordered.containsKey(name)) {
-            path.addLast(name);
-            step.getDependsOnList().stream().filter(steps::containsKey).map(steps::get).forEach(this::visit);
-            path.removeLast();
-            ordered.put(name, step);
+    public static StackOrder of(List<StackStep> unordered) {
+        Map<String, StackStep> open = new TreeMap<>();
+        unordered.forEach(step -> open.put(step.getServiceName(), step));
+        List<StackStep> ordered = new ArrayList<>();
+        List<String> path = new ArrayList<>();
+        for (StackStep first : unordered.stream().sorted(Comparator.comparing(StackStep::getGoes)).toList()) {
+            if (open.containsKey(first.getServiceName())) {
+                path.add(first.getServiceName());
+            }
+            while (!path.isEmpty()) {
+                StackStep step = Objects.requireNonNull(open.get(path.getLast()));
+                Optional<String> earlier =
+                        Stream.concat(step.getDependsOnList().stream(), step.getTakesOverFromList().stream())
+                                .filter(open::containsKey)
+                                .findFirst();
+                if (earlier.isEmpty()) {
+                    open.remove(path.removeLast());
+                    ordered.add(step);
+                    continue;
+                }
+                int again = path.indexOf(earlier.get());
+                path.add(earlier.get());
+                if (again >= 0) {
+                    return new StackOrder(ordered, path.subList(again, path.size()));
+                }
+            }
         }
+        return new StackOrder(ordered, List.of());
     }
 }

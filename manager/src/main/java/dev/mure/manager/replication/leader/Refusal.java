@@ -35,6 +35,11 @@ public final class Refusal extends Exception {
         this.kind = kind;
     }
 
+    /** The same where a request has several parts: it begins with the one that is meant. */
+    public Refusal about(String part) {
+        return new Refusal(kind, part + ": " + getMessage());
+    }
+
     public Kind kind() {
         return kind;
     }

@@ -31,6 +31,9 @@ public final class Limits {
     public static final int SECRET_BYTES = 500 << 10;
     /** Bytes of a config. */
     public static final int CONFIG_BYTES = 1_000 << 10;
+    /** Bytes of the specs of all services of a stack: one entry of the log holds what they are to be, and twice what they were. */
+    public static final int STACK_BYTES = 256 << 10;
+
     /** Mounts of a service. */
     public static final int MOUNTS = 100;
     /** Networks of a service. */

@@ -15,11 +15,11 @@ import java.util.Optional;
 public record GivenLogin(Optional<RegistryLogin> login) {
 
     /** The change that keeps it with the service. */
-    List<Mutation> kept(String serviceId) {
+    public List<Mutation> kept(String serviceId) {
         return login.map(given -> List.of(ServiceLogins.put(serviceId, given))).orElse(List.of());
     }
 
-    void requireFor(TaskSpec task) throws Refusal {
+    public void requireFor(TaskSpec task) throws Refusal {
         if (login.isPresent()) {
             String registry = ImageName.parse(task.getContainer().getImage()).registry();
             RequestChecks.require(login.get().getRegistry().equals(registry), "registry login: is for "

@@ -11,6 +11,7 @@ import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.spec.SpecValidation;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
@@ -89,8 +90,7 @@ public final class ImageChoices {
     /** By service; all at the same time, for some registries take seconds. */
     public Map<String, LookedUpImage> of(DeployStackRequest request) throws Refusal, InterruptedException {
         ClusterState state = reads.stale();
-        if (request.getImageChoice() != ImageChoice.IMAGE_CHOICE_LOOK_UP
-                || Caller.current().kind() == Caller.Kind.READER
+        if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_UNSPECIFIED
                 || AnsweredOnce.answered(state, ControlGrpc.getDeployStackMethod(), request)) {
             return Map.of();
         }
@@ -98,7 +98,9 @@ public final class ImageChoices {
         Map<String, Future<LookedUpImage>> lookups = new LinkedHashMap<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (StackService service : request.getStack().getServicesList()) {
-                lookups.put(service.getSpec().getName(), threads.submit(() -> of(state, service, timeLeft)));
+                if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP || isNew(state, service.getSpec())) {
+                    lookups.put(service.getSpec().getName(), threads.submit(() -> of(state, service, timeLeft)));
+                }
             }
         }
         Map<String, LookedUpImage> images = new HashMap<>();
@@ -107,12 +109,20 @@ public final class ImageChoices {
                 images.put(lookup.getKey(), lookup.getValue().get());
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof Refusal refusal) {
-                    throw new Refusal(refusal.kind(), lookup.getKey() + ": " + refusal.getMessage());
+                    throw refusal.about("service " + Lookup.plain(lookup.getKey()));
                 }
                 throw new IllegalStateException(e.getCause());
             }
         }
         return images;
+    }
+
+    private static boolean isNew(ClusterState state, ServiceSpec spec) {
+        return state.serviceByName(spec.getName())
+                .flatMap(state::currentRevision)
+                .filter(revision -> ImageName.same(revision.getTask().getContainer().getImage(),
+                        spec.getTask().getContainer().getImage()))
+                .isEmpty();
     }
 
     private LookedUpImage of(ClusterState state, StackService service, Duration timeLeft)

@@ -1,7 +1,6 @@
 package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.control.Lookup;
-
 import dev.mure.manager.planning.network.VirtualIpPlanner;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -22,7 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The networks of a spec by their ids, and by which names services are found there. */
-final class PinnedNetworks {
+public final class PinnedNetworks {
 
     private PinnedNetworks() {}
 
@@ -96,7 +95,7 @@ final class PinnedNetworks {
     }
 
     /** The spec with names where it has ids, for people. */
-    static ServiceSpec named(ClusterState state, ServiceSpec spec) {
+    public static ServiceSpec named(ClusterState state, ServiceSpec spec) {
         if (spec.getTask().getNetworksCount() == 0) {
             return spec;
         }

@@ -15,7 +15,7 @@ public final class TaskPolicies {
     private TaskPolicies() {}
 
     /** Whether two tasks are interchangeable but for their policies. */
-    static boolean onlyDiffer(TaskSpec one, TaskSpec other) {
+    public static boolean onlyDiffer(TaskSpec one, TaskSpec other) {
         return with(one, other).equals(other);
     }
 

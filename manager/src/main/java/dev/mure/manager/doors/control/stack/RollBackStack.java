@@ -1,7 +1,9 @@
 package dev.mure.manager.doors.control.stack;
 
+import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.control.Lookup;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
@@ -13,38 +15,32 @@ import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
 import java.util.Optional;
 
-/** Takes the last deployment of a stack back that was not taken back yet. */
+/** Takes the last deployment of a stack back that was not taken back yet. One that stopped on its way back tries again. */
 record RollBackStack(String name, IdSource ids, String author) implements Decision<RollBackStackResponse> {
 
     @Override
     public Decided<RollBackStackResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
-        NamedObject object = Stacks.find(pending, name);
-        Stack stack = object.getStack();
-        StackRollout target = target(stack)
-                .orElseThrow(() -> new Refusal(Refusal.Kind.FAILED_PRECONDITION, "stack " + Lookup.plain(name)
-                        + " has no deployment that could be taken back"));
-        Series series = new Series(pending, nowMillis);
-        StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();
-        new TurnBack(series, ids).begin(rollout, "manually requested rollback");
-        Stack.Builder next = stack.toBuilder().setRollout(rollout);
-        if (!target.equals(stack.getRollout())) {
-            next.clearPrevious();
+        Optional<NamedObject> known = Stacks.known(pending, name);
+        Stack stack = known.map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        if (Stacks.services(pending, name).isEmpty() && !StackStates.underWay(stack.getRollout())) {
+            throw Stacks.notFound(name);
         }
-        series.put(object.toBuilder().setStack(next).build());
-        return new Decided<>(series.mutations(), Optional.empty(),
-                RollBackStackResponse.newBuilder().setIndex(pending.index() + 1).build());
-    }
-
-    /** One that goes back already, or was taken back, is none: then it is the one before. */
-    static Optional<StackRollout> target(Stack stack) {
-        return Optional.of(stack.getRollout())
-                .filter(rollout -> rollout.getState() == RolloutState.ROLLOUT_STATE_UPDATING
-                        || rollout.getState() == RolloutState.ROLLOUT_STATE_COMPLETED
-                        || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED)
-                .or(() -> Optional.of(stack)
-                        .filter(known -> known.hasPrevious()
-                                && known.getRollout().getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED)
-                        .map(Stack::getPrevious))
-                .filter(rollout -> rollout.getStepsList().stream().anyMatch(step -> step.getBegunClockMillis() > 0));
+        StackRollout target = StackStates.rollbackTarget(stack)
+                .orElseThrow(() -> new Refusal(Refusal.Kind.FAILED_PRECONDITION, "stack " + Lookup.plain(name)
+                        + " has no earlier deployment to go back to: deploy the files that you want"));
+        Series series = new Series(pending, nowMillis);
+        if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
+            StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();
+            new StackRun(series, ids, rollout).turnBack("manually requested rollback");
+            Stack.Builder next = stack.toBuilder().setRollout(rollout);
+            if (target.getIndex() == stack.getPrevious().getIndex()) {
+                next.clearPrevious();
+            }
+            StackProgress.begin(series, ids, known.orElseThrow().toBuilder().setStack(next).build());
+        }
+        return new Decided<>(series.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
+                .setRolloutIndex(target.getIndex())
+                .setIndex(NextState.index(pending, series.mutations()))
+                .build());
     }
 }

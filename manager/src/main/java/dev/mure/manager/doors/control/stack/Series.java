@@ -16,6 +16,7 @@ final class Series {
     private final long nowMillis;
     private final List<Mutation> mutations = new ArrayList<>();
     private ClusterState state;
+    private long bytes;
 
     Series(ClusterState state, long nowMillis) {
         this.state = state;
@@ -42,9 +43,14 @@ final class Series {
         add(List.of(Mutation.newBuilder().setRemoveObject(id).build()));
     }
 
-    private void add(List<Mutation> more) {
+    void add(List<Mutation> more) {
         state = NextState.of(state, more, nowMillis);
         mutations.addAll(more);
+        bytes += more.stream().mapToLong(Mutation::getSerializedSize).sum();
+    }
+
+    long bytes() {
+        return bytes;
     }
 
     ClusterState state() {

@@ -9,106 +9,116 @@ import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.doors.control.service.TaskPolicies;
 import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.v1.ImageChoice;
+import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.Revision;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.StackStep;
+import dev.mure.v1.StackStep.Progress;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
 import java.util.List;
 import java.util.Optional;
 
 /** What is done to one service of a stack when its turn has come: what a request for it alone would do. */
-final class ServiceTurn {
+record ServiceTurn(Series series, IdSource ids) {
 
-    private final Series series;
-    private final IdSource ids;
-
-    ServiceTurn(Series series, IdSource ids) {
-        this.series = series;
-        this.ids = ids;
-    }
-
-    /** Makes it what its step says. */
-    void takes(StackStep step) throws Refusal {
-        Optional<Service> service = service(step);
-        LookedUpImage image = image(step.getImageDigest());
+    /** Makes the service what its step says, and notes there what it was. */
+    void take(StackStep.Builder step, boolean back) throws Refusal {
+        Optional<Service> service = series.state().serviceByName(step.getServiceName());
+        Optional<ServiceVersion> present = service.map(found -> version(found, step.getGoes()));
+        ServiceVersion wanted = back ? step.getBefore() : step.getNext();
         if (step.getGoes()) {
-            remove(service);
-        } else if (service.isPresent()) {
-            UpdateServiceRequest.Builder update = update(service.get(), step.getNext());
-            if (step.hasRegistryLogin()) {
-                update.setRegistryLogin(step.getRegistryLogin());
+            if (service.isPresent()) {
+                series.add(new RemoveService(service.get().getId()));
             }
-            series.add(new UpdateService(update.build(), image));
-        } else {
-            series.add(new CreateService(ids.next(), step.getNext(), login(step), image));
-        }
-    }
-
-    /** Makes it what it was. What a job did can't be taken back, so one that was there before stays as it is. */
-    void takesBack(StackStep step) throws Refusal {
-        Optional<Service> service = service(step);
-        if (!step.hasBefore()) {
-            remove(service);
         } else if (service.isEmpty()) {
-            series.add(new CreateService(ids.next(), step.getBefore(), new GivenLogin(Optional.empty()),
-                    image(step.getBeforeImageDigest())));
-        } else if (!service.get().hasJob()) {
-            goBack(service.get(), step);
+            create(wanted);
+        } else if (!back || !rollsBack(service.get(), wanted)) {
+            update(service.get(), wanted);
         }
+        if (!step.getTouched()) {
+            present.ifPresent(step::setBefore);
+        }
+        step.setTouched(true)
+                .clearNext()
+                .setProgress(Progress.UNDER_WAY)
+                .setClockMillis(series.nowMillis())
+                .setRevision(series.state().serviceByName(step.getServiceName()).map(Service::getRevision).orElse(0L));
     }
 
-    /** Replicas, labels and the like first: a rollback brings only back what runs. */
-    private void goBack(Service service, StackStep step) throws Refusal {
-        ServiceSpec now = new ServiceViews(series.state()).spec(service);
-        ServiceSpec rest = step.getBefore()
-                .toBuilder()
-                .setTask(TaskPolicies.with(now.getTask(), step.getBefore().getTask()))
-                .build();
-        series.add(new UpdateService(update(service, rest)
-                .setKeepPaused(true)
-                .setImageChoice(ImageChoice.IMAGE_CHOICE_KEEP)
-                .build(), LookedUpImage.NONE));
-        Service changed = series.state().service(service.getId()).orElseThrow();
-        if (changed.getRevision() == step.getBeforeRevision()) {
-            return;
+    CreateServiceResponse create(ServiceVersion version) throws Refusal {
+        return series.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version))).answer();
+    }
+
+    /** No file says how often somebody had the tasks replaced with {@code --force}, so that is no difference. */
+    Decided<UpdateServiceResponse> update(Service service, ServiceVersion version) throws Refusal {
+        ServiceSpec.Builder spec = version.getSpec().toBuilder();
+        spec.getTaskBuilder().setForceUpdate(spec(service).getTask().getForceUpdate());
+        return series.add(new UpdateService(request(service, spec.build()).build(), image(version)));
+    }
+
+    /**
+     * Goes back as a rollback does, by its policy and past canaries; replicas, labels and the like first, which that leaves alone. Says whether
+     * it can: the revision may be forgotten, and the old ports may not fit the present tasks.
+     */
+    private boolean rollsBack(Service service, ServiceVersion before) {
+        TaskSpec task = before.getSpec().getTask();
+        if (service.getRevision() == before.getRevision()
+                || series.state().revision(service.getId(), before.getRevision())
+                        .filter(kept -> TaskPolicies.onlyDiffer(kept.getTask(), task)).isEmpty()) {
+            return false;
         }
-        if (series.state().revision(service.getId(), step.getBeforeRevision()).isPresent()) {
-            series.add(new RollbackService(RollbackServiceRequest.newBuilder()
+        ServiceSpec rest =
+                before.getSpec().toBuilder().setTask(TaskPolicies.with(spec(service).getTask(), task)).build();
+        Series both = series.branch();
+        try {
+            both.add(new UpdateService(request(service, rest).setKeepPaused(true).build(), LookedUpImage.NONE));
+            both.add(new RollbackService(RollbackServiceRequest.newBuilder()
                     .setService(service.getId())
-                    .setToRevision(step.getBeforeRevision())
+                    .setToRevision(before.getRevision())
                     .build()));
-        } else {
-            series.add(new UpdateService(update(changed, step.getBefore()).build(),
-                    image(step.getBeforeImageDigest())));
+        } catch (Refusal refusal) {
+            return false;
         }
+        series.add(both.mutations());
+        return true;
     }
 
-    private void remove(Optional<Service> service) throws Refusal {
-        if (service.isPresent()) {
-            series.add(new RemoveService(service.get().getId()));
+    /** @param withLogin since that goes with a service that is removed */
+    private ServiceVersion version(Service service, boolean withLogin) {
+        ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(spec(service))
+                .setRevision(service.getRevision())
+                .setImageDigest(series.state().currentRevision(service).map(Revision::getImageDigest).orElse(""));
+        if (withLogin) {
+            ServiceLogins.find(series.state(), service.getId(), version.getSpec().getTask().getContainer().getImage())
+                    .ifPresent(version::setRegistryLogin);
         }
+        return version.build();
     }
 
-    private Optional<Service> service(StackStep step) {
-        return series.state().serviceByName(step.getServiceName());
+    private ServiceSpec spec(Service service) {
+        return new ServiceViews(series.state()).spec(service);
     }
 
-    private static UpdateServiceRequest.Builder update(Service service, ServiceSpec spec) {
+    private static UpdateServiceRequest.Builder request(Service service, ServiceSpec spec) {
         return UpdateServiceRequest.newBuilder()
                 .setService(service.getId())
                 .setSpecVersion(service.getSpecVersion())
                 .setSpec(spec);
     }
 
-    private static GivenLogin login(StackStep step) {
-        return new GivenLogin(
-                Optional.of(step).filter(StackStep::hasRegistryLogin).map(StackStep::getRegistryLogin));
+    static GivenLogin login(ServiceVersion version) {
+        return new GivenLogin(version.hasRegistryLogin() ? Optional.of(version.getRegistryLogin()) : Optional.empty());
     }
 
-    private static LookedUpImage image(String digest) {
-        return new LookedUpImage(Optional.of(digest).filter(text -> !text.isEmpty()), List.of());
+    private static LookedUpImage image(ServiceVersion version) {
+        return new LookedUpImage(Optional.of(version.getImageDigest()).filter(text -> !text.isEmpty()), List.of());
     }
 }

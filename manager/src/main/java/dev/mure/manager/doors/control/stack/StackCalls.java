@@ -23,8 +23,8 @@ import dev.mure.v1.ListStacksRequest;
 import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.StackView;
 import java.util.Map;
-import java.util.SortedSet;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /** Applications as one. */
 public final class StackCalls implements ControlMethods.Subject {
@@ -57,6 +57,8 @@ public final class StackCalls implements ControlMethods.Subject {
         methods.write(ControlGrpc.getRollBackStackMethod(),
                 request -> new RollBackStack(request.getStack(), ids, Caller.current().words()));
         methods.write(ControlGrpc.getRemoveStackMethod(), request -> new RemoveStack(request.getStack(), ids));
+        methods.read(ControlGrpc.getExportStackMethod(),
+                (request, state) -> new ExportedStack(state, request.getStack()).answer());
         methods.list(ControlGrpc.getListStacksMethod(), (request, state) -> list(state, request));
     }
 
@@ -76,15 +78,12 @@ public final class StackCalls implements ControlMethods.Subject {
     }
 
     private Page<StackView> list(ClusterState state, ListStacksRequest request) throws Refusal {
-        Stacks stacks = new Stacks(state, stateClock.getAsLong());
-        SortedSet<String> names = stacks.names();
+        StackViews stacks = new StackViews(state, stateClock.getAsLong());
         for (String name : request.getNamesList()) {
-            if (!names.contains(name)) {
-                throw Stacks.notFound(name);
-            }
+            stacks.require(name);
         }
-        return Page.of(names.stream().filter(name -> request.getNamesCount() == 0
-                || request.getNamesList().contains(name)), name -> Place.of(name, ""), stacks::view,
+        Stream<String> names = request.getNamesCount() == 0 ? stacks.names() : request.getNamesList().stream();
+        return Page.of(names.distinct().sorted(), name -> Place.of(name, ""), stacks::view,
                 new Page.Wanted(request.getPageSize(), request.getPageToken()));
     }
 }

@@ -51,8 +51,7 @@ public final class StackDuty extends TermDuty {
         ClusterState now = state.get();
         for (NamedObject stack : now.objects(KindCase.STACK)) {
             // Most looks find nothing, and are none of the leader's one thread.
-            if (StackProgress.isUnderWay(stack)
-                    && new StackProgress(stack.getId(), ids).decide(now, stateClock.getAsLong()).answer()) {
+            if (new StackProgress(stack.getId(), ids).decide(now, stateClock.getAsLong()).answer()) {
                 goOn(stack);
             }
         }

@@ -1,10 +1,12 @@
 package dev.mure.manager.doors.control.stack;
 
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +30,8 @@ public final class StackDecisions {
 
     /** Whether one of them is not as it is to be. */
     public static boolean isAnyUnderWay(ClusterState state) {
-        return state.objects(KindCase.STACK).stream().anyMatch(StackProgress::isUnderWay);
+        return state.objects(KindCase.STACK).stream().map(NamedObject::getStack)
+                .anyMatch(stack -> stack.getRemoved() || StackStates.underWay(stack.getRollout()));
     }
 
     /** What is next for the first one that has something to do. */

@@ -1,39 +1,53 @@
 package dev.mure.manager.doors.control.stack;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
+import dev.mure.features.FeatureLevel;
 import dev.mure.manager.doors.api.SpecSamples;
+import dev.mure.manager.doors.control.service.LookedUpImage;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackFile;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackView;
+import dev.mure.v1.TaskState;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** A cluster of three nodes with the stack {@code shop}, whose leader looks after it as time passes. Images mean what they do in {@link Scenario}. */
+/** A cluster of two nodes with the stack {@code shop}, whose leader looks after it as time passes. Images mean what they do in {@link Scenario}. */
 final class StackScenario {
 
-    final Scenario cluster = Scenario.nodes(3);
+    final Scenario cluster =
+            Scenario.nodes(2).agentOfLevel("n1", FeatureLevel.OWN).agentOfLevel("n2", FeatureLevel.OWN);
     private final Map<String, StackService.Builder> services = new TreeMap<>();
     private final Map<String, String> configs = new TreeMap<>();
+    private final Map<String, LookedUpImage> images = new TreeMap<>();
     private int lastId;
 
     /** @param dependsOn names without that of the stack */
@@ -66,12 +80,25 @@ final class StackScenario {
         return spec -> spec.setReplicated(ReplicatedMode.newBuilder().setReplicas(count));
     }
 
+    static UnaryOperator<ServiceSpec.Builder> job() {
+        return spec -> spec.setReplicatedJob(ReplicatedJobMode.getDefaultInstance());
+    }
+
+    static UnaryOperator<ServiceSpec.Builder> port(int number) {
+        return spec -> spec.setEndpoint(EndpointSpec.newBuilder()
+                .addPorts(IngressPort.newBuilder().setPublishedPort(number).setTargetPort(80)));
+    }
+
+    static List<String> effects(DeployStackResponse answer) {
+        return answer.getChangesList().stream().map(change -> change.getName() + " " + change.getEffect()).toList();
+    }
+
     DeployStackResponse deploy() throws Refusal {
         return deploy(false);
     }
 
     DeployStackResponse deploy(boolean prune) throws Refusal {
-        return decide(new DeployStack(DeployStackRequest.newBuilder().setPrune(prune).setStack(StackSpec.newBuilder()
+        return deploy(prune, StackSpec.newBuilder()
                 .setName("shop")
                 .addAllConfigs(configs.entrySet()
                         .stream()
@@ -80,8 +107,47 @@ final class StackScenario {
                                 .setData(ByteString.copyFromUtf8(config.getValue()))
                                 .build())
                         .toList())
-                .addAllServices(services.values().stream().map(StackService.Builder::build).toList())).build(),
-                Map.of(), this::nextId, "admin alice"));
+                .addAllServices(services.values().stream().map(StackService.Builder::build).toList()).build());
+    }
+
+    DeployStackResponse deploy(boolean prune, StackSpec stack) throws Refusal {
+        return decide(new DeployStack(DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).build(), images,
+                this::nextId, "admin alice"));
+    }
+
+    /** Deploys, and lets it come to a good end. */
+    StackScenario deployed() throws Refusal {
+        deploy();
+        assertThat(end()).as(view().getMessage()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        return this;
+    }
+
+    /** What the registry says that the tag of a service means. */
+    StackScenario pushed(String service, String digest) {
+        images.put("shop_" + service, new LookedUpImage(Optional.of(digest), List.of()));
+        return this;
+    }
+
+    StackScenario login(String service, String password) {
+        Objects.requireNonNull(services.get(service)).getRegistryLoginBuilder()
+                .setRegistry(ImageName.parse("web").registry()).setPassword(password);
+        return this;
+    }
+
+    Service stored(String service) {
+        return state().serviceByName("shop_" + service).orElseThrow();
+    }
+
+    String content(String config) {
+        return state().objectNamed(KindCase.CONFIG, "shop_" + config).orElseThrow().getConfig().getData()
+                .toStringUtf8();
+    }
+
+    /** The runs of a job end well. */
+    StackScenario finish(String job) {
+        state().tasksOfService(stored(job).getId()).stream().filter(TaskStates::running).toList()
+                .forEach(task -> cluster.observe(task, TaskState.TASK_STATE_COMPLETE));
+        return this;
     }
 
     void rollBack() throws Refusal {
@@ -96,7 +162,7 @@ final class StackScenario {
         return "id" + ++lastId;
     }
 
-    private <R> R decide(Decision<R> decision) throws Refusal {
+    <R> R decide(Decision<R> decision) throws Refusal {
         Decided<R> decided = decision.decide(state(), cluster.now());
         commit(decided.mutations());
         return decided.answer();
@@ -108,15 +174,32 @@ final class StackScenario {
         }
     }
 
-    /** Time passes; agents act at once, and the leader looks every 100 ms. */
+    /** Time passes; agents act at once, and the leader looks twice a second. */
     StackScenario pass(int seconds) {
-        for (int i = 0; i < seconds * 10; i++) {
-            cluster.pass(100).settle();
-            for (NamedObject stack : state().objects(KindCase.STACK)) {
-                commit(new StackProgress(stack.getId(), this::nextId).decide(state(), cluster.now()).mutations());
-            }
+        for (int i = 0; i < seconds * 2; i++) {
+            cluster.pass(500).settle();
+            look();
         }
         return this;
+    }
+
+    void look() {
+        for (NamedObject stack : state().objects(KindCase.STACK)) {
+            commit(new StackProgress(stack.getId(), this::nextId).decide(state(), cluster.now()).mutations());
+        }
+    }
+
+    /** Time passes until nothing goes on by itself any more, half an hour at most. */
+    RolloutState end() {
+        for (int i = 0; i < 1800 && isUnderWay(); i++) {
+            pass(1);
+        }
+        return view().getState();
+    }
+
+    boolean isUnderWay() {
+        return List.of(RolloutState.ROLLOUT_STATE_UPDATING, RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
+                .contains(view().getState());
     }
 
     ClusterState state() {
@@ -124,7 +207,7 @@ final class StackScenario {
     }
 
     StackView view() {
-        return new Stacks(state(), cluster.now()).view("shop");
+        return new StackViews(state(), cluster.now()).view("shop");
     }
 
     /** The services with the images that run, as {@code db=db:1 web=web:1,web:1}. */

@@ -1,0 +1,68 @@
+package dev.mure.manager.doors.control.stack;
+
+import dev.mure.manager.doors.control.service.PinnedNetworks;
+import dev.mure.manager.doors.control.service.ServiceViews;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.spec.SpecDefaults;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ExportStackResponse;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackSpec;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What runs of a stack, by names and without ids, so that it holds in another cluster too. What is in secrets never leaves the managers. */
+record ExportedStack(ClusterState state, String name) {
+
+    ExportStackResponse answer() throws Refusal {
+        List<Service> services = Stacks.services(state, name);
+        if (services.isEmpty()) {
+            throw Stacks.notFound(name);
+        }
+        Stack known = Stacks.known(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        ExportStackResponse.Builder answer = ExportStackResponse.newBuilder();
+        if (StackStates.underWay(known.getRollout())) {
+            answer.addWarnings("stack " + name + " is being changed: this is what its services are just now");
+        }
+        StackSpec.Builder stack = answer.getStackBuilder().setName(name);
+        Stacks.objects(state, name).forEach(object -> add(stack, object));
+        Set<String> names = services.stream().map(Service::getName).collect(Collectors.toSet());
+        Map<String, List<String>> dependencies = StackStates.dependencies(known);
+        for (Service service : services) {
+            ServiceSpec spec = new ServiceViews(state).spec(service);
+            stack.addServicesBuilder().setSpec(byNames(spec)).addAllDependsOn(
+                    dependencies.getOrDefault(service.getName(), List.of()).stream().filter(names::contains).toList());
+            FileReference.in(spec.getTask()).flatMap(file -> file.in(state).stream()).filter(NamedObject::getSuperseded)
+                    .forEach(file -> answer.addWarnings("service " + service.getName() + " has another version of "
+                            + StackObjects.word(file.getKindCase()) + " " + file.getName()
+                            + " than the present one, which a deployment of this file gives it"));
+        }
+        return answer.build();
+    }
+
+    private static void add(StackSpec.Builder stack, NamedObject object) {
+        if (object.hasNetwork()) {
+            stack.addNetworksBuilder().setName(object.getName()).addAllLabels(object.getLabelsList())
+                    .setNetwork(object.getNetwork());
+        } else if (object.hasConfig()) {
+            stack.addConfigsBuilder().setName(object.getName()).addAllLabels(object.getLabelsList())
+                    .setData(object.getConfig().getData()).setTemplateDriver(object.getConfig().getTemplateDriver());
+        }
+    }
+
+    private ServiceSpec byNames(ServiceSpec spec) {
+        ServiceSpec.Builder named = PinnedNetworks.named(state, spec).toBuilder();
+        ContainerSpec.Builder container = named.getTaskBuilder().clearForceUpdate().getContainerBuilder();
+        container.getSecretsBuilderList().forEach(secret -> secret.clearSecretId().clearTemplateDriver());
+        container.getConfigsBuilderList().forEach(config -> config.clearConfigId().clearTemplateDriver());
+        return SpecDefaults.complete(named.build());
+    }
+}

@@ -13,6 +13,7 @@ import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.StandardStream;
 import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.process.WrongUsage;
+import dev.mure.docker.NearestName;
 import dev.mure.features.MureVersion;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,11 @@
 package dev.mure.cli.command;
 
 import com.google.protobuf.Timestamp;
-import dev.mure.cli.format.ByteSize;
-import dev.mure.cli.format.CpuAmount;
 import dev.mure.cli.format.PointInTime;
 import dev.mure.cli.process.WrongUsage;
+import dev.mure.docker.ByteSize;
+import dev.mure.docker.CpuAmount;
+import dev.mure.docker.InvalidTextException;
 import dev.mure.docker.ShareText;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Share;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
@@ -168,6 +170,15 @@ public final class Flags {
     /** A flag's value that is none of those which are accepted. */
     public static WrongUsage invalid(String name, String value, String expected) {
         return new WrongUsage("invalid value \"" + value + "\" for " + name + ": expected " + expected);
+    }
+
+    /** Reads the value of a flag with a parser that knows nothing of flags. */
+    public static <T> T parse(String name, String value, Function<String, T> parser) {
+        try {
+            return parser.apply(value);
+        } catch (InvalidTextException e) {
+            throw invalid(name, value, e.expected());
+        }
     }
 
     /** What was given beside flags. */

@@ -95,7 +95,7 @@ public final class SpecDocument {
     }
 
     /** What JSON has as an object with whatever keys there are. */
-    static boolean isLabels(FieldDescriptor field) {
+    public static boolean isLabels(FieldDescriptor field) {
         return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
                 && field.getMessageType().equals(Label.getDescriptor());
     }
@@ -112,7 +112,7 @@ public final class SpecDocument {
     }
 
     /** In a spec that is complete, as managers give it, no choice is left open; else it is the first. */
-    static String word(EnumValueDescriptor constant) {
+    public static String word(EnumValueDescriptor constant) {
         EnumValueDescriptor chosen = constant.getNumber() == 0 ? constant.getType().getValue(1) : constant;
         return chosen.getName().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.node;
 
-import dev.mure.cli.format.ByteSize;
-import dev.mure.cli.format.CpuAmount;
+import dev.mure.docker.ByteSize;
+import dev.mure.docker.CpuAmount;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.NodeDocument;
 import dev.mure.v1.ClosedPort;

@@ -2,9 +2,8 @@ package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
+import dev.mure.docker.Capabilities;
 import dev.mure.v1.ContainerSpec;
-import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -15,9 +14,6 @@ import java.util.TreeSet;
 final class CapabilityFlags {
     private static final String ADD = "--cap-add";
     private static final String DROP = "--cap-drop";
-    private static final String RESET = "RESET";
-    private static final String ALL = "ALL";
-    private static final String PREFIX = "CAP_";
 
     private CapabilityFlags() {}
 
@@ -31,14 +27,14 @@ final class CapabilityFlags {
         if (!flags.has(ADD) && !flags.has(DROP)) {
             return;
         }
-        Set<String> toAdd = named(flags.values(ADD));
-        Set<String> toDrop = named(flags.values(DROP));
+        Set<String> toAdd = Capabilities.named(flags.values(ADD));
+        Set<String> toDrop = Capabilities.named(flags.values(DROP));
         Set<String> added = new TreeSet<>(container.getCapabilityAddList());
         Set<String> dropped = new TreeSet<>(container.getCapabilityDropList());
-        if (toAdd.remove(RESET)) {
+        if (toAdd.remove(Capabilities.RESET)) {
             added.clear();
         }
-        if (toDrop.remove(RESET)) {
+        if (toDrop.remove(Capabilities.RESET)) {
             dropped.clear();
         }
         toDrop.removeAll(toAdd);
@@ -50,26 +46,13 @@ final class CapabilityFlags {
         toDrop.removeAll(unadded);
         added.addAll(toAdd);
         dropped.addAll(toDrop);
-        container.clearCapabilityAdd().addAllCapabilityAdd(shortest(added))
-                .clearCapabilityDrop().addAllCapabilityDrop(shortest(dropped));
-    }
-
-    private static Set<String> named(List<String> given) {
-        Set<String> names = new TreeSet<>();
-        for (String text : given) {
-            String name = text.strip().toUpperCase(Locale.ROOT);
-            names.add(name.equals(ALL) || name.equals(RESET) || name.startsWith(PREFIX) ? name : PREFIX + name);
-        }
-        return names;
+        container.clearCapabilityAdd().addAllCapabilityAdd(Capabilities.shortest(added))
+                .clearCapabilityDrop().addAllCapabilityDrop(Capabilities.shortest(dropped));
     }
 
     private static Set<String> both(Set<String> some, Set<String> others) {
         Set<String> both = new TreeSet<>(some);
         both.retainAll(others);
         return both;
-    }
-
-    private static Iterable<String> shortest(Set<String> names) {
-        return names.contains(ALL) ? List.of(ALL) : names;
     }
 }

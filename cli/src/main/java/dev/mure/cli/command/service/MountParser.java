@@ -1,8 +1,8 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.format.ByteSize;
 import dev.mure.cli.process.WrongUsage;
+import dev.mure.docker.ByteSize;
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;

@@ -1,9 +1,9 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.policy.PolicyText;
-import dev.mure.cli.format.ByteSize;
-import dev.mure.cli.format.CpuAmount;
 import dev.mure.cli.format.HumanDuration;
+import dev.mure.docker.ByteSize;
+import dev.mure.docker.CpuAmount;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.PortEntry;

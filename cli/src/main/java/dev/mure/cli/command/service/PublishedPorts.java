@@ -7,6 +7,7 @@ import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.Environment;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.PortEntry;
+import dev.mure.docker.PortText;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceSpecOrBuilder;
@@ -61,7 +62,7 @@ final class PublishedPorts implements ListFlags.Rule<PortEntry> {
         Map<Door, PortEntry> taken = new HashMap<>();
         result.forEach(port -> taken.put(Door.of(port), port));
         for (String text : added) {
-            for (PortEntry port : PortText.parse(addFlag, text)) {
+            for (PortEntry port : Flags.parse(addFlag, text, PortText::parse)) {
                 if (result.add(port) && port.published() != 0) {
                     PortEntry other = taken.putIfAbsent(Door.of(port), port);
                     if (other != null) {
@@ -101,7 +102,7 @@ final class PublishedPorts implements ListFlags.Rule<PortEntry> {
      */
     private static Set<PortEntry> unwanted(String flag, String text, Collection<PortEntry> ports) {
         if (text.indexOf('=') >= 0 || text.indexOf(':') >= 0) {
-            Set<PortEntry> named = Set.copyOf(PortText.parse(flag, text));
+            Set<PortEntry> named = Set.copyOf(Flags.parse(flag, text, PortText::parse));
             Set<PortEntry> found = new HashSet<>();
             for (PortEntry port : ports) {
                 // The short form has no word for the mode.
@@ -114,8 +115,8 @@ final class PublishedPorts implements ListFlags.Rule<PortEntry> {
         int slash = text.indexOf('/');
         PortConfig.Protocol protocol = slash < 0
                 ? PortConfig.Protocol.TCP
-                : PortText.protocol(flag, text, text.substring(slash + 1), PORT);
-        int number = PortText.number(flag, text, slash < 0 ? text : text.substring(0, slash), PORT);
+                : Flags.parse(flag, text, _ -> PortText.protocol(text.substring(slash + 1), PORT));
+        int number = Flags.parse(flag, text, _ -> PortText.number(slash < 0 ? text : text.substring(0, slash), PORT));
         Set<PortEntry> targets = new HashSet<>();
         Set<PortEntry> published = new HashSet<>();
         for (PortEntry port : ports) {

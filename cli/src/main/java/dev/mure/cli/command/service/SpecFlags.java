@@ -10,6 +10,7 @@ import dev.mure.cli.command.policy.PolicyFlags;
 import dev.mure.cli.process.Environment;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.docker.ShareText;
+import dev.mure.docker.ShellWords;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.GlobalJobMode;
@@ -160,7 +161,7 @@ final class SpecFlags {
         }
         String arguments = flags.value("--args");
         if (arguments != null) {
-            container.clearArgs().addAllArgs(ShellWords.split("--args", arguments));
+            container.clearArgs().addAllArgs(Flags.parse("--args", arguments, ShellWords::split));
         }
         return complete(spec);
     }

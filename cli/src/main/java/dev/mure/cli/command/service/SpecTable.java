@@ -5,6 +5,7 @@ import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Labels;
 import dev.mure.cli.command.ListFlags;
+import dev.mure.docker.ShellWords;
 import java.util.List;
 
 /** The flags that set a field of a service's spec, one row each. What is said here is all that the command line has to know of a field. */
@@ -155,7 +156,7 @@ final class SpecTable {
     }
 
     private static Object words(Flags flags, String name, FieldDescriptor field) {
-        return ShellWords.split(name, String.valueOf(flags.value(name)));
+        return Flags.parse(name, String.valueOf(flags.value(name)), ShellWords::split);
     }
 
     private static Object nanoCpus(Flags flags, String name, FieldDescriptor field) {

@@ -4,6 +4,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.Environment;
 import dev.mure.cli.process.WrongUsage;
+import dev.mure.docker.EnvFile;
 import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -74,9 +75,10 @@ final class Variables {
     /** Adds {@code KEY=VALUE} or {@code KEY}, which takes the command's own value and is left out if it has none. */
     Variables add(String flag, List<String> entries) {
         for (String entry : entries) {
-            if (!add(entry)) {
-                throw Flags.invalid(flag, entry, "KEY=VALUE or KEY");
+            if (!EnvFile.isEntry(entry)) {
+                throw Flags.invalid(flag, entry, EnvFile.EXPECTED);
             }
+            add(entry);
         }
         return this;
     }
@@ -84,21 +86,13 @@ final class Variables {
     /** Adds the lines of files; blank lines and those that begin with # are left out. */
     Variables addFiles(String flag, List<String> files) {
         for (String file : files) {
-            List<String> lines = read(flag, file);
-            for (int i = 0; i < lines.size(); i++) {
-                String entry = lines.get(i).stripLeading();
-                if (entry.isEmpty() || entry.charAt(0) == '#') {
-                    continue;
+            try {
+                for (EnvFile.Entry entry : EnvFile.parse(read(flag, file))) {
+                    add(entry.text());
                 }
-                if (entry.startsWith("export ")) {
-                    throw invalidLine(flag, file, i, "KEY=VALUE without the word export");
-                }
-                if (goesOnInNextLine(lines, i)) {
-                    throw invalidLine(flag, file, i, "the whole value in one line, without quotes around it");
-                }
-                if (!add(entry)) {
-                    throw invalidLine(flag, file, i, "KEY=VALUE or KEY");
-                }
+            } catch (EnvFile.InvalidLineException e) {
+                throw new WrongUsage(
+                        "invalid line " + e.line() + " in " + file + " of " + flag + ": expected " + e.getMessage());
             }
         }
         return this;
@@ -112,50 +106,18 @@ final class Variables {
         return entries;
     }
 
-    private boolean add(String entry) {
+    private void add(String entry) {
         int equals = entry.indexOf('=');
         String key = equals < 0 ? entry : entry.substring(0, equals);
-        if (key.isEmpty() || key.indexOf(' ') >= 0 || key.indexOf('\t') >= 0) {
-            return false;
-        }
         String value = equals < 0 ? environment.variables().get(key) : entry.substring(equals + 1);
         if (value != null) {
             values.put(key, value);
         }
-        return true;
     }
 
-    private static WrongUsage invalidLine(String flag, String file, int index, String expected) {
-        return new WrongUsage("invalid line " + (index + 1) + " in " + file + " of " + flag + ": expected " + expected);
-    }
-
-    /** Whether a value begins with a quote that a later line ends with. One that none ends is part of the value, like {@code 'tis}. */
-    private static boolean goesOnInNextLine(List<String> lines, int index) {
-        String first = lines.get(index);
-        int value = first.indexOf('=') + 1;
-        char quote = value > 0 && value < first.length() ? first.charAt(value) : 0;
-        if ((quote != '"' && quote != '\'') || isEven(first, quote)) {
-            return false;
-        }
-        for (String line : lines.subList(index + 1, lines.size())) {
-            if (!isEven(line, quote)) {
-                return line.stripTrailing().endsWith(String.valueOf(quote));
-            }
-        }
-        return false;
-    }
-
-    private static boolean isEven(String line, char quote) {
-        boolean even = true;
-        for (int i = 0; i < line.length(); i++) {
-            even ^= line.charAt(i) == quote;
-        }
-        return even;
-    }
-
-    private static List<String> read(String flag, String file) {
+    private static String read(String flag, String file) {
         try {
-            return TextFile.read(Path.of(file)).lines().toList();
+            return TextFile.read(Path.of(file));
         } catch (NoSuchFileException e) {
             throw new WrongUsage("no such file in " + flag + ": " + file);
         } catch (IOException | InvalidPathException e) {

@@ -1,4 +1,4 @@
-package dev.mure.cli.format;
+package dev.mure.docker;
 
 import java.math.BigDecimal;
 import java.math.MathContext;

@@ -1,4 +1,4 @@
-package dev.mure.cli.format;
+package dev.mure.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;

@@ -1,13 +1,11 @@
-package dev.mure.cli.command.service;
+package dev.mure.docker;
 
-import dev.mure.cli.command.Flags;
-import dev.mure.docker.PortEntry;
 import dev.mure.v1.PortConfig;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Published ports as people write them: Docker's short form {@code 8080:80} and its long one, with what Docker does not have. */
-final class PortText {
+public final class PortText {
     private static final int MAX_PORT = 65_535;
     private static final String EXPECTED = "8080:80, 127.0.0.1:8080:80 or target=80,published=8080 with any of"
             + " mode=host, protocol=udp, only-at=ADDRESS, client-address=kept";
@@ -16,16 +14,16 @@ final class PortText {
     private PortText() {}
 
     /** Reads either form. The short one may mean several ports: {@code 8000-8002:8000-8002}. */
-    static List<PortEntry> parse(String flag, String text) {
-        return text.indexOf('=') < 0 ? shortForm(flag, text) : List.of(longForm(flag, text));
+    public static List<PortEntry> parse(String text) {
+        return text.indexOf('=') < 0 ? shortForm(text) : List.of(longForm(text));
     }
 
     /** {@code [WHERE:][PUBLISHED:]TARGET[/PROTOCOL]}; an IPv6 address has brackets. */
-    private static List<PortEntry> shortForm(String flag, String text) {
+    private static List<PortEntry> shortForm(String text) {
         int slash = text.indexOf('/');
         PortConfig.Protocol protocol = slash < 0
                 ? PortConfig.Protocol.TCP
-                : protocol(flag, text, text.substring(slash + 1), "protocol tcp or udp");
+                : protocol(text.substring(slash + 1), "protocol tcp or udp");
         String ports = slash < 0 ? text : text.substring(0, slash);
         int last = ports.lastIndexOf(':');
         int first = last < 0 ? -1 : ports.lastIndexOf(':', last - 1);
@@ -33,15 +31,15 @@ final class PortText {
         if (where.startsWith("[") && where.endsWith("]")) {
             where = where.substring(1, where.length() - 1);
         } else if (where.indexOf(':') >= 0 || first == 0) {
-            throw Flags.invalid(flag, text, EXPECTED);
+            throw new InvalidTextException(EXPECTED);
         }
-        int[] targets = range(flag, text, ports.substring(last + 1));
+        int[] targets = range(ports.substring(last + 1));
         String published = last < 0 ? "" : ports.substring(first + 1, last);
-        int[] numbers = published.isEmpty() ? new int[]{0, targets[1] - targets[0]} : range(flag, text, published);
+        int[] numbers = published.isEmpty() ? new int[]{0, targets[1] - targets[0]} : range(published);
         int count = numbers[1] - numbers[0];
         boolean oneTarget = targets[0] == targets[1];
         if (!oneTarget && count != targets[1] - targets[0]) {
-            throw Flags.invalid(flag, text, "as many published ports as ports of the task");
+            throw new InvalidTextException("as many published ports as ports of the task");
         }
         List<PortEntry> all = new ArrayList<>();
         for (int i = 0; i <= count; i++) {
@@ -51,7 +49,7 @@ final class PortText {
         return all;
     }
 
-    private static PortEntry longForm(String flag, String text) {
+    private static PortEntry longForm(String text) {
         boolean everywhere = true;
         PortConfig.Protocol protocol = PortConfig.Protocol.TCP;
         int target = 0;
@@ -63,60 +61,60 @@ final class PortText {
             String key = equals < 0 ? field : field.substring(0, equals);
             String value = equals < 0 ? "" : field.substring(equals + 1);
             switch (key) {
-                case "mode" -> everywhere = choice(flag, text, value, "ingress", "host");
-                case "target" -> target = number(flag, text, value, NUMBERS);
-                case "published" -> published = number(flag, text, value, NUMBERS);
-                case "protocol" -> protocol = protocol(flag, text, value, "protocol=tcp or protocol=udp");
+                case "mode" -> everywhere = choice(value, "ingress", "host");
+                case "target" -> target = number(value, NUMBERS);
+                case "published" -> published = number(value, NUMBERS);
+                case "protocol" -> protocol = protocol(value, "protocol=tcp or protocol=udp");
                 case "only-at" -> onlyAt = value;
-                case "client-address" -> clientAddressKept = choice(flag, text, value, "kept", "kept");
-                default -> throw Flags.invalid(flag, text, EXPECTED);
+                case "client-address" -> clientAddressKept = choice(value, "kept", "kept");
+                default -> throw new InvalidTextException(EXPECTED);
             }
         }
         if (target == 0) {
-            throw Flags.invalid(flag, text, EXPECTED);
+            throw new InvalidTextException(EXPECTED);
         }
         if (!everywhere && (clientAddressKept || !onlyAt.isEmpty())) {
-            throw Flags.invalid(flag, text, "only-at and client-address with mode=ingress only");
+            throw new InvalidTextException("only-at and client-address with mode=ingress only");
         }
         return new PortEntry(everywhere, protocol, target, published, onlyAt, clientAddressKept);
     }
 
     /** Whether it is the first of two words. */
-    private static boolean choice(String flag, String text, String value, String yes, String no) {
+    private static boolean choice(String value, String yes, String no) {
         if (!value.equals(yes) && !value.equals(no)) {
-            throw Flags.invalid(flag, text, EXPECTED);
+            throw new InvalidTextException(EXPECTED);
         }
         return value.equals(yes);
     }
 
     /** First and last. */
-    private static int[] range(String flag, String text, String range) {
+    private static int[] range(String range) {
         int dash = range.indexOf('-');
-        int first = number(flag, text, dash < 0 ? range : range.substring(0, dash), EXPECTED);
-        int last = dash < 0 ? first : number(flag, text, range.substring(dash + 1), EXPECTED);
+        int first = number(dash < 0 ? range : range.substring(0, dash), EXPECTED);
+        int last = dash < 0 ? first : number(range.substring(dash + 1), EXPECTED);
         if (last < first) {
-            throw Flags.invalid(flag, text, EXPECTED);
+            throw new InvalidTextException(EXPECTED);
         }
         return new int[]{first, last};
     }
 
-    static int number(String flag, String text, String value, String expected) {
+    public static int number(String value, String expected) {
         try {
             int port = Integer.parseInt(value);
             if (port >= 1 && port <= MAX_PORT) {
                 return port;
             }
         } catch (NumberFormatException e) {
-            throw Flags.invalid(flag, text, expected);
+            throw new InvalidTextException(expected);
         }
-        throw Flags.invalid(flag, text, expected);
+        throw new InvalidTextException(expected);
     }
 
-    static PortConfig.Protocol protocol(String flag, String text, String value, String expected) {
+    public static PortConfig.Protocol protocol(String value, String expected) {
         return switch (value) {
             case "tcp" -> PortConfig.Protocol.TCP;
             case "udp" -> PortConfig.Protocol.UDP;
-            default -> throw Flags.invalid(flag, text, expected);
+            default -> throw new InvalidTextException(expected);
         };
     }
 

@@ -1,20 +1,19 @@
-package dev.mure.cli;
+package dev.mure.docker;
 
 import java.util.Collection;
-
 import org.jspecify.annotations.Nullable;
 
 /** Finds the name that somebody who mistyped may have meant. */
-final class NearestName {
+public final class NearestName {
     private static final int MAX_DISTANCE = 2;
 
     private NearestName() {}
 
-    static @Nullable String of(String typed, Collection<String> names) {
+    public static @Nullable String of(String typed, Collection<String> names) {
         String nearest = null;
         int least = MAX_DISTANCE + 1;
         for (String name : names) {
-            int distance = distance(typed, name);
+            int distance = Math.abs(typed.length() - name.length()) < least ? distance(typed, name) : least;
             if (distance < least && distance < name.length()) {
                 least = distance;
                 nearest = name;

@@ -1,19 +1,23 @@
-package dev.mure.cli.command.service;
+package dev.mure.docker;
 
-import dev.mure.cli.command.Flags;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Splits one flag value into a command's words as a shell does: blanks separate, quotes and backslashes keep together. */
-final class ShellWords {
+/** Splits a text into a command's words as a shell does: blanks separate, quotes and backslashes keep together. */
+public final class ShellWords {
     private ShellWords() {}
 
-    /**
-     * The words; none for a blank text.
-     *
-     * @param flag for the error
-     */
-    static List<String> split(String flag, String text) {
+    /** The words; none for a blank text. */
+    public static List<String> split(String text) {
+        return split(text, false);
+    }
+
+    /** As Docker splits commands of compose files: a word that begins with # begins a comment, and no backslash stays in double quotes. */
+    public static List<String> splitAsInComposeFiles(String text) {
+        return split(text, true);
+    }
+
+    private static List<String> split(String text, boolean compose) {
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();
         boolean inWord = false;
@@ -27,13 +31,16 @@ final class ShellWords {
                 quote = 0;
             } else if (character == '\\' && quote != '\'') {
                 if (++i == text.length()) {
-                    throw Flags.invalid(flag, text, "words as in a shell; this ends with a backslash");
+                    throw new InvalidTextException("words as in a shell; this ends with a backslash");
                 }
-                if (quote == '"' && text.charAt(i) != '"' && text.charAt(i) != '\\') {
+                if (!compose && quote == '"' && text.charAt(i) != '"' && text.charAt(i) != '\\') {
                     word.append('\\');
                 }
                 word.append(text.charAt(i));
                 inWord = true;
+            } else if (compose && !inWord && character == '#') {
+                int end = text.indexOf('\n', i);
+                i = end < 0 ? text.length() : end;
             } else if (quote == 0 && Character.isWhitespace(character)) {
                 if (inWord) {
                     words.add(word.toString());
@@ -46,7 +53,7 @@ final class ShellWords {
             }
         }
         if (quote != 0) {
-            throw Flags.invalid(flag, text, "words as in a shell; a quote is not closed");
+            throw new InvalidTextException("words as in a shell; a quote is not closed");
         }
         if (inWord) {
             words.add(word.toString());

@@ -1,0 +1,22 @@
+package dev.mure.docker;
+
+/** Names with addresses for {@code /etc/hosts}. Users write {@code NAME:IP}, and the file has {@code IP NAME}. */
+public final class HostText {
+    private HostText() {}
+
+    /** As users write a line of the file. */
+    public static String print(String line) {
+        int blank = line.indexOf(' ');
+        return line.substring(blank + 1) + ':' + line.substring(0, Math.max(0, blank));
+    }
+
+    /** The line of the file. */
+    public static String parse(String host) {
+        int end = host.indexOf('=') > 0 ? host.indexOf('=') : host.indexOf(':');
+        String address = end < 0 ? "" : host.substring(end + 1).replaceAll("^\\[(.*)]$", "$1");
+        if (end <= 0 || address.isEmpty() || host.indexOf(' ') >= 0) {
+            throw new InvalidTextException("NAME:IP, for example db:10.0.0.5");
+        }
+        return address + ' ' + host.substring(0, end);
+    }
+}

@@ -25,6 +25,7 @@
     <module>common/node</module>
     <module>common/docker</module>
     <module>common/fuzz</module>
+    <module>common/compose</module>
     <module>common/backup</module>
     <module>common/trust</module>
     <module>manager</module>
@@ -106,6 +107,7 @@
     <prometheus.version>1.10.0</prometheus.version>
     <ratis.version>3.3.0</ratis.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <surefire.version>3.6.1</surefire.version>
   </properties>
 
@@ -119,6 +121,11 @@
       <dependency>
         <groupId>dev.mure</groupId>
         <artifactId>mure-docker</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.mure</groupId>
+        <artifactId>mure-compose</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -258,6 +265,11 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>${snakeyaml-engine.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

@@ -137,6 +137,11 @@
     </dependency>
     <dependency>
       <groupId>dev.mure</groupId>
+      <artifactId>mure-compose</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
       <artifactId>mure-fuzz</artifactId>
       <scope>test</scope>
     </dependency>

@@ -19,13 +19,19 @@ class ArchitectureTest {
     void usesOnlyFewLibraries() {
         classes().should().onlyDependOnClassesThat()
                 .resideInAnyPackage("dev.mure.cli..", "dev.mure.backup", "dev.mure.docker", "dev.mure.features",
-                        "dev.mure.node",
+                        "dev.mure.compose", "dev.mure.node",
                         "dev.mure.node.registry", "dev.mure.node.template", "dev.mure.v1",
                         "com.google.protobuf",
                         "com.google.gson.stream",
                         "picocli",
                         "org.jspecify..", "java..", "javax.net.ssl")
                 .check(CLASSES);
+    }
+
+    @Test
+    void loadsYamlOnlyForStacks() {
+        noClasses().that().resideOutsideOfPackage("dev.mure.cli.command.stack").should().dependOnClassesThat()
+                .resideInAPackage("dev.mure.compose").check(CLASSES);
     }
 
     @Test

@@ -1,0 +1,38 @@
+package dev.mure.compose;
+
+/** Bounds what files grow to: aliases, variables, ranges of ports, {@code extends} and {@code include} all make much of little. */
+final class Budget {
+    static final int MAX_FILE_BYTES = 8 << 20;
+    static final int MAX_DEPTH = 50;
+    static final int MAX_VALUES = 200_000;
+    private static final int MAX_CHARACTERS = 32 << 20;
+
+    private long values;
+    private long characters;
+
+    void spend(Place place, int moreValues, int moreCharacters) {
+        values += moreValues;
+        characters += moreCharacters;
+        if (values > MAX_VALUES || characters > MAX_CHARACTERS) {
+            throw tooMuch(place);
+        }
+    }
+
+    /** For one more use of it. */
+    void spend(Value value) {
+        spend(value.place(), 1, value.place().key().length() + (value.isText() ? value.text().length() : 0));
+        value.parts().forEach(this::spend);
+    }
+
+    static ComposeException tooMuch(Place place) {
+        return place.fault("written out, the files have more than " + MAX_VALUES + " values or "
+                + (MAX_CHARACTERS >> 20) + " MiB: split the stack");
+    }
+
+    static void checkDepth(Place place, int depth) {
+        if (depth > MAX_DEPTH) {
+            throw new Place(place.file(), place.line())
+                    .fault("nested more than " + MAX_DEPTH + " deep: write it flatter");
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mure.compose;
+
+import dev.mure.v1.StackFile;
+import dev.mure.v1.StackNetwork;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Writes a stack as a compose file that, deployed under the same name, changes nothing. */
+public final class ComposeWriter {
+    private static final String SERVICES = "services";
+    private static final String NETWORKS = "networks";
+
+    private ComposeWriter() {}
+
+    /**
+     * The YAML. Networks and configs that services name and the stack does not list are external in it, and so are all secrets.
+     *
+     * @param stack with specs as managers store them, but for networks, secrets and configs, which go by name
+     */
+    public static String write(StackSpec stack) {
+        Declarations declarations = new Declarations(stack.getName());
+        stack.getNetworksList().forEach(network -> declarations.own(NETWORKS, network.getName(), network(network)));
+        stack.getConfigsList().forEach(config -> declarations.own(TaskFiles.CONFIGS, config.getName(), config(config)));
+        Map<String, String> keys = new HashMap<>();
+        stack.getServicesList().stream().map(service -> service.getSpec().getName())
+                .forEach(name -> keys.put(name, declarations.key(SERVICES, name)));
+        for (StackService service : stack.getServicesList()) {
+            String key = declarations.key(SERVICES, service.getSpec().getName());
+            // One that it depended on may have been removed by hand.
+            Value awaited = Value.of(service.getDependsOnList().stream()
+                    .flatMap(name -> Stream.ofNullable(keys.get(name))).map(Value::of).toList());
+            declarations.put(SERVICES, key, ServiceKeys.KEYS.ordered(
+                    new ServiceWriter(key, service.getSpec(), declarations).write().withAny("depends_on", awaited)));
+        }
+        Value document = declarations.namespace().document();
+        if (document.get(NETWORKS).get(Networks.DEFAULT).parts().isEmpty()) {
+            document = document.withAny(NETWORKS, document.get(NETWORKS).without(Networks.DEFAULT));
+        }
+        return YamlWriter.write(Interpolation.escaped(Loader.KEYS.ordered(document)));
+    }
+
+    private static Value network(StackNetwork network) {
+        Value fields = Networks.DECLARATION.write(network);
+        String subnet = network.getNetwork().getSubnet();
+        return subnet.isEmpty()
+                ? fields
+                : fields.with("ipam", Value.of(List.of(Value.of(subnet).orUnder("subnet"))).orUnder("config"));
+    }
+
+    private static Value config(StackFile config) {
+        Value fields = TaskFiles.CONFIG.write(config);
+        String text = config.getData().toStringUtf8();
+        return config.getData().isValidUtf8() && text.indexOf(0) < 0
+                ? fields.with("content", text)
+                : fields.with(Extension.KEY, Extension.between(config.toBuilder().clearData().build(), config));
+    }
+}

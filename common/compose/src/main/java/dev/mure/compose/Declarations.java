@@ -1,0 +1,65 @@
+package dev.mure.compose;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** The sections of a file that is being written, and the short keys that whole names get there. */
+final class Declarations {
+    private record Name(String section, String whole) {}
+
+    private final String stack;
+    private final Map<Name, String> keys = new HashMap<>();
+    private final Map<String, Map<String, Value>> sections = new HashMap<>();
+
+    Declarations(String stack) {
+        this.stack = stack;
+    }
+
+    /** Its key: without the stack's name, and of the characters that Compose allows. */
+    String key(String section, String name) {
+        return keys.computeIfAbsent(new Name(section, name), _ -> {
+            boolean prefixed = name.startsWith(stack + '_') && name.length() > stack.length() + 1;
+            String wanted = name.substring(prefixed ? stack.length() + 1 : 0).replaceAll("[{}]", "")
+                    .replaceAll("^\\.|[^\\w.-]", "_");
+            String key = wanted;
+            for (int number = 2; section(section).putIfAbsent(key, Value.NOTHING) != null; number++) {
+                key = wanted + '-' + number;
+            }
+            return key;
+        });
+    }
+
+    /** The key of what belongs to the stack. The first declaration of a name holds. */
+    String own(String section, String name, Value declaration) {
+        return declare(section, name,
+                declaration.withAny("labels", declaration.get("labels").without(Namespace.LABEL)));
+    }
+
+    /** The key of what a service uses, which is external unless it was declared before. */
+    String used(String section, String name) {
+        return declare(section, name, Value.NOTHING.asBare(true).orUnder("external"));
+    }
+
+    void put(String section, String key, Value value) {
+        section(section).put(key, value);
+    }
+
+    /** What a reader would see now. */
+    Namespace namespace() {
+        Map<String, Value> document = new HashMap<>();
+        sections.forEach((name, entries) -> document.put(name, Value.of(entries)));
+        return new Namespace(stack, Value.of(document), new Warnings());
+    }
+
+    private String declare(String section, String name, Value declaration) {
+        String key = key(section, name);
+        Value named = namespace().name(key, declaration).equals(name) ? declaration : declaration.with("name", name);
+        section(section).replace(key, Value.NOTHING, named);
+        return key;
+    }
+
+    private Map<String, Value> section(String name) {
+        return sections.computeIfAbsent(name, _ -> new LinkedHashMap<>());
+    }
+}

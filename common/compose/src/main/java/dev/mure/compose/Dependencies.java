@@ -1,0 +1,80 @@
+package dev.mure.compose;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** {@code depends_on} and {@code profiles}: which services there are, and which wait for which. */
+final class Dependencies {
+    private static final String KEY = "depends_on";
+    private static final String COMPLETED = "service_completed_successfully";
+    private static final Keys KEYS = new Keys()
+            .key("condition", Forms.word("service_started", "service_healthy", COMPLETED))
+            .key("required", Forms.TRUTH)
+            .idle("a service that is unchanged is not restarted", "restart");
+
+    static final Form FORM = Forms.namedOrListed(KEYS);
+
+    private Dependencies() {}
+
+    /** The services that these profiles turn on, each depending only on such ones. */
+    static Value active(Value services, Set<String> profiles, Source source) {
+        Value active = services.filter(service -> service.get("profiles").items().isEmpty() || profiles.contains("*")
+                || !Collections.disjoint(profiles, service.get("profiles").texts()))
+                .mapEntries((_, service) -> service.without("profiles"));
+        if (!source.interpolates()) {
+            return active;
+        }
+        Value result =
+                active.mapEntries((_, service) -> service.withAny(KEY, service.get(KEY).mapEntries((name, how) -> {
+                    KEYS.warn(how, source.warnings());
+                    if (!active.has(name) && !how.get("required").text().equals("false")) {
+                        throw missing(name, how, services);
+                    }
+                    return active.has(name) ? how : how.emptied();
+                }).filter(Value::isGiven)));
+        Set<String> checked = new HashSet<>();
+        result.entries().keySet().forEach(name -> checkForCircle(name, result, new ArrayList<>(), checked));
+        return result;
+    }
+
+    private static ComposeException missing(String name, Value how, Value services) {
+        return how.fault(services.has(name)
+                ? Wording.quoted(name) + " is turned off: add --profile "
+                        + services.get(name).get("profiles").texts().getFirst()
+                : "there is no service " + Wording.quoted(name) + ": "
+                        + Wording.advice(name, services.entries().keySet(), "leave it out"));
+    }
+
+    private static void checkForCircle(String name, Value services, List<String> waiting, Set<String> checked) {
+        if (!checked.add(name)) {
+            return;
+        }
+        waiting.add(name);
+        services.get(name).get(KEY).entries().forEach((other, how) -> {
+            if (waiting.contains(other)) {
+                throw how.fault("these wait for each other: "
+                        + String.join(", ", waiting.subList(waiting.indexOf(other), waiting.size()))
+                        + ": leave one dependency out");
+            }
+            Budget.checkDepth(how.place(), waiting.size());
+            checkForCircle(other, services, waiting, checked);
+        });
+        waiting.removeLast();
+    }
+
+    /** The services whose end others wait for. */
+    static Set<String> awaited(Value services) {
+        return services.parts().stream().flatMap(service -> service.get(KEY).entries().entrySet().stream())
+                .filter(entry -> entry.getValue().get("condition").text().equals(COMPLETED))
+                .map(Map.Entry::getKey).collect(Collectors.toSet());
+    }
+
+    static List<String> of(Value service, Namespace namespace) {
+        return service.get(KEY).entries().keySet().stream().map(namespace::serviceName).toList();
+    }
+}

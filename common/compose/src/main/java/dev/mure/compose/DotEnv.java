@@ -1,0 +1,99 @@
+package dev.mure.compose;
+
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A file of variables as Compose reads {@code .env}: with quotes, comments, {@code export}, and variables in values. */
+final class DotEnv {
+    private static final Pattern NOTHING = Pattern.compile("\\h*+(?:#[^\\n]*+)?(?:\\n|\\z)");
+    private static final Pattern KEY = Pattern.compile("\\h*+(?:export\\h++)?([\\p{L}\\p{N}_.\\[\\]-]++)\\h*+([=:]?)");
+    private static final Pattern QUOTE = Pattern.compile("\\h*+([\"'])");
+    private static final Pattern UNQUOTED = Pattern.compile("[^\\n]*?(?=\\h#|\\n|\\z)");
+
+    private final String text;
+    private final Matcher matcher;
+    private final Source source;
+    private final Map<String, String> values;
+    private int at;
+    private int line = 1;
+
+    private DotEnv(String text, Source source, Map<String, String> values) {
+        this.values = values;
+        this.text = text.replace("\r\n", "\n").replace('\r', '\n');
+        this.matcher = NOTHING.matcher(this.text);
+        this.source = source.withDefaults(values);
+    }
+
+    /** Adds to the values of earlier files, which this one may use. */
+    static void read(String file, String text, Source source, Map<String, String> values) {
+        DotEnv reader = new DotEnv(text, source, values);
+        while (reader.at < reader.text.length()) {
+            if (!reader.take(NOTHING)) {
+                reader.entry(new Place(file, reader.line));
+            }
+        }
+    }
+
+    private void entry(Place place) {
+        source.budget().spend(place, 1, 0);
+        if (!take(KEY)) {
+            throw place.fault("expected KEY=VALUE");
+        }
+        String key = matcher.group(1);
+        if (matcher.group(2).isEmpty()) {
+            source.variable(key).ifPresent(value -> values.put(key, value));
+        } else if (take(QUOTE)) {
+            values.put(key, quoted(matcher.group(1).charAt(0), place));
+        } else if (take(UNQUOTED)) {
+            values.put(key, Interpolation.of(matcher.group().strip(), place, source));
+        }
+        if (!take(NOTHING)) {
+            throw place.fault("expected KEY=VALUE, with no blank in the key and nothing after a closing quote");
+        }
+    }
+
+    private String quoted(char quote, Place place) {
+        StringBuilder value = new StringBuilder();
+        for (int i = at; i < text.length(); i++) {
+            char character = text.charAt(i);
+            if (character == quote) {
+                moveTo(i + 1);
+                return quote == '"' ? Interpolation.of(value.toString(), place, source) : value.toString();
+            } else if (character == '\\' && i + 1 < text.length()) {
+                value.append(escaped(text.charAt(++i), quote));
+            } else {
+                value.append(character);
+            }
+        }
+        throw place.fault("close the quote");
+    }
+
+    private static String escaped(char character, char quote) {
+        if (quote == '\'') {
+            return character == quote ? "'" : "\\" + character;
+        }
+        return switch (character) {
+            case 'n' -> "\n";
+            case 'r' -> "\r";
+            case 't' -> "\t";
+            case '$' -> "$$";
+            case '"', '\\' -> String.valueOf(character);
+            default -> "\\" + character;
+        };
+    }
+
+    private boolean take(Pattern pattern) {
+        boolean found = matcher.usePattern(pattern).region(at, text.length()).lookingAt();
+        if (found) {
+            moveTo(matcher.end());
+        }
+        return found;
+    }
+
+    private void moveTo(int end) {
+        while (at < end) {
+            line += text.charAt(at++) == '\n' ? 1 : 0;
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package dev.mure.compose;
+
+import dev.mure.docker.EnvFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** A service's {@code environment}, {@code env_file} and {@code label_file}. */
+final class Environment {
+    private static final Keys FILE =
+            new Keys().key("path", Forms.PATH).key("required", Forms.TRUTH).key("format", Forms.word("raw"));
+    /** What Compose would not count as part of the value. */
+    private static final Pattern DECORATED = Pattern.compile("[^=]*+=(\".*\"|'.*'|.* #.*)");
+
+    /** The short form stays, for it is read as Docker's stacks read it, and the long one as Compose does. */
+    static final Form FILES =
+            Forms.list((value, source) -> (value.isMapping() ? FILE : Forms.PATH).read(value, source));
+
+    private Environment() {}
+
+    /** The service with what its files and the shell have, and without the keys that name files. */
+    static Value resolved(Value service, Source source) {
+        Value variables = Forms.PAIRS.merge(read(service.get("env_file"), source), service.get("environment"));
+        Value labels = Forms.PAIRS.merge(read(service.get("label_file").mapItems(file -> file.orUnder("path")), source),
+                service.get("labels"));
+        return service.without("env_file").without("label_file").withAny("labels", labels).withAny("environment",
+                variables.mapEntries((key, value) -> variable(key, value, source)).filter(Value::isGiven));
+    }
+
+    /** With Docker the {@code env_file} of a later compose file wins over the {@code environment} of an earlier one. */
+    static Value yielding(Value earlier, Value later, Source source) {
+        if (!source.interpolates() || !earlier.has("environment") || !later.has("env_file")) {
+            return earlier;
+        }
+        Map<String, Value> kept = new LinkedHashMap<>(earlier.get("environment").entries());
+        kept.keySet().removeAll(read(later.get("env_file"), source).entries().keySet());
+        return earlier.with("environment", earlier.get("environment").as(kept));
+    }
+
+    private static Value variable(String key, Value value, Source source) {
+        if (key.isEmpty() || key.contains("=")) {
+            throw new Place(value.place().file(), value.place().line()).fault("expected KEY: VALUE, or - KEY=VALUE");
+        }
+        Optional<String> outer = source.variable(key);
+        if (!value.isGiven()) {
+            source.budget().spend(value.place(), 0, outer.orElse("").length());
+            return outer.map(value::as).orElse(value);
+        }
+        if (value.text().isEmpty() && !outer.orElse("").isEmpty()) {
+            source.warnings().add(value.place(),
+                    key + " stays empty, where Docker takes the shell's value: for that, write the name alone");
+        }
+        return value;
+    }
+
+    private static Value read(Value files, Source source) {
+        Map<String, Value> variables = new LinkedHashMap<>();
+        for (Value file : files.items()) {
+            Value options = file.orUnder("path");
+            Path path = source.path(options.required("path"));
+            if (!options.get("required").text().equals("false") || Files.exists(path)) {
+                variables.putAll(read(file, source.disk().name(path), source.disk().text(path, file.place()), source));
+            }
+        }
+        return files.as(variables);
+    }
+
+    private static Map<String, Value> read(Value file, String name, String text, Source source) {
+        if (file.isText() || file.has("format")) {
+            try {
+                return asWritten(file, name, EnvFile.parse(text), source);
+            } catch (EnvFile.InvalidLineException e) {
+                // Else it is one that Docker's stacks refuse, which can only be meant for Compose.
+                if (file.isMapping()) {
+                    throw new Place(name, e.line()).fault("expected " + e.getMessage());
+                }
+            }
+        }
+        Map<String, Value> variables = new LinkedHashMap<>();
+        Map<String, String> values = new LinkedHashMap<>();
+        DotEnv.read(name, text, source, values);
+        values.forEach((key, value) -> variables.put(key, file.as(value)));
+        return variables;
+    }
+
+    private static Map<String, Value> asWritten(Value file, String name, List<EnvFile.Entry> entries, Source source) {
+        source.budget().spend(file.place(), entries.size(), 0);
+        entries.stream().filter(entry -> file.isText() && DECORATED.matcher(entry.text()).matches()).findFirst()
+                .ifPresent(entry -> source.warnings().add(new Place(name, entry.line()),
+                        "quotes and comments are part of the value, as with docker stack deploy: to have them taken off,"
+                                + " write \"- path: FILE\" under env_file"));
+        return Forms.pairs(file.as(entries.stream().map(entry -> file.as(entry.text())).toList())).entries();
+    }
+}

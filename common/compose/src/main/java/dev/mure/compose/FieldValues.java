@@ -1,0 +1,129 @@
+package dev.mure.compose;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Duration;
+import com.google.protobuf.Message;
+import dev.mure.docker.CpuAmount;
+import dev.mure.docker.DockerText;
+import dev.mure.docker.ShareText;
+import dev.mure.docker.SpecDocument;
+import dev.mure.node.template.GoDuration;
+import dev.mure.v1.Label;
+import dev.mure.v1.Share;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** What any field of the schema holds, from and to YAML. Its type and name say how. */
+final class FieldValues {
+    private FieldValues() {}
+
+    /** Whether it is written as a mapping of its fields. */
+    static boolean hasFields(FieldDescriptor field) {
+        return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE && !isDuration(field)
+                && !field.getMessageType().equals(Share.getDescriptor());
+    }
+
+    /** What can be set as that field of the message. */
+    static Object read(Value value, FieldDescriptor field, Message.Builder message) {
+        if (SpecDocument.isLabels(field)) {
+            return labels(value);
+        }
+        return field.isRepeated()
+                ? value.items().stream().map(item -> readOne(item, field, message)).toList()
+                : readOne(value, field, message);
+    }
+
+    private static Object readOne(Value value, FieldDescriptor field, Message.Builder message) {
+        return hasFields(field)
+                ? Extension.apply(value, message.newBuilderForField(field)).build()
+                : scalar(value, field);
+    }
+
+    static Object scalar(Value value, FieldDescriptor field) {
+        return switch (field.getJavaType()) {
+            case STRING -> value.text();
+            case BOOLEAN -> Scalars.truth(value);
+            case INT -> isMode(field) ? Scalars.mode(value) : Scalars.count(value);
+            case LONG -> isCpus(field)
+                    ? Scalars.parse(value, CpuAmount.EXPECTED, CpuAmount::parse)
+                    : isSize(field) ? Scalars.size(value) : Scalars.number(value);
+            case FLOAT -> Scalars.parse(value, "a number such as 0.25",
+                    text -> DockerText.decimal(Float.parseFloat(text)).floatValue());
+            case ENUM -> constant(value, field);
+            case BYTE_STRING -> bytes(value);
+            case MESSAGE -> isDuration(field)
+                    ? Scalars.duration(value)
+                    : Scalars.parse(value, ShareText.EXPECTED, ShareText::parse);
+            case DOUBLE ->
+                    throw new IllegalArgumentException("field: " + field + " (expected: of a type that specs have)");
+        };
+    }
+
+    static Value write(Object held, FieldDescriptor field) {
+        return switch (held) {
+            case List<?> labels when SpecDocument.isLabels(field) -> mapping(labels);
+            case List<?> list -> Value.of(list.stream().map(item -> write(item, field)).toList());
+            case String text -> Value.of(text);
+            case Integer mode when isMode(field) -> Value.NOTHING.asBare('0' + Integer.toOctalString(mode));
+            case Long cpus when isCpus(field) -> Value.of(CpuAmount.print(cpus));
+            case Long bytes when isSize(field) -> Value.of(Scalars.size(bytes));
+            case Float number -> Value.NOTHING.asBare(DockerText.decimal(number).toPlainString());
+            case EnumValueDescriptor constant -> Value.of(SpecDocument.word(constant));
+            case ByteString bytes ->
+                    Value.of(Base64.getMimeEncoder().encodeToString(bytes.toByteArray()).replace("\r", ""));
+            case Duration duration -> Value.of(GoDuration.print(DockerText.of(duration)));
+            case Share share -> Value.NOTHING.asBare(ShareText.print(share));
+            case Message message -> Extension.between(message.getDefaultInstanceForType(), message);
+            default -> Value.NOTHING.asBare(held);
+        };
+    }
+
+    /** Sorted by key. */
+    static List<Label> labels(Value mapping) {
+        return new TreeMap<>(mapping.entries()).entrySet().stream()
+                .map(entry -> Label.newBuilder().setKey(entry.getKey()).setValue(entry.getValue().text()).build())
+                .toList();
+    }
+
+    static Value mapping(List<?> labels) {
+        Map<String, Value> entries = new LinkedHashMap<>();
+        labels.stream().map(Label.class::cast)
+                .forEach(label -> entries.put(label.getKey(), Value.of(label.getValue())));
+        return Value.of(entries);
+    }
+
+    private static EnumValueDescriptor constant(Value value, FieldDescriptor field) {
+        List<EnumValueDescriptor> constants = field.getEnumType().getValues().stream().skip(1).toList();
+        List<String> words = constants.stream().map(SpecDocument::word).toList();
+        return constants.get(words.indexOf(Scalars.word(value, words)));
+    }
+
+    private static ByteString bytes(Value value) {
+        try {
+            return ByteString.copyFrom(Base64.getDecoder().decode(value.text().replaceAll("\\s", "")));
+        } catch (IllegalArgumentException e) {
+            throw value.fault("expected Base64");
+        }
+    }
+
+    private static boolean isDuration(FieldDescriptor field) {
+        return field.getMessageType().equals(Duration.getDescriptor());
+    }
+
+    private static boolean isMode(FieldDescriptor field) {
+        return field.getName().equals("mode");
+    }
+
+    private static boolean isCpus(FieldDescriptor field) {
+        return field.getName().equals("nano_cpus");
+    }
+
+    private static boolean isSize(FieldDescriptor field) {
+        return field.getName().endsWith("_bytes");
+    }
+}

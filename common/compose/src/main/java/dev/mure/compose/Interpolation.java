@@ -1,0 +1,110 @@
+package dev.mure.compose;
+
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Puts the values of variables into one text: {@code $A}, {@code ${A}}, and the forms with {@code :-}, {@code :+} and {@code :?}. */
+final class Interpolation {
+    private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
+    private static final Pattern OPERATOR = Pattern.compile(":?[-+?]");
+
+    private final String text;
+    private final Place place;
+    private final Source source;
+    private int at;
+
+    private Interpolation(String text, Place place, Source source) {
+        this.text = text;
+        this.place = place;
+        this.source = source;
+    }
+
+    static String of(String text, Place place, Source source) {
+        return new Interpolation(text, place, source).read(0, true);
+    }
+
+    static Value of(Value document, Source source) {
+        return document.mapTexts(
+                value -> value.text().contains("$") ? value.as(of(value.text(), value.place(), source)) : value);
+    }
+
+    /** What is read as the document, whatever variables there are. */
+    static Value escaped(Value document) {
+        return document
+                .mapTexts(value -> value.text().contains("$") ? value.as(value.text().replace("$", "$$")) : value);
+    }
+
+    /**
+     * Up to the end, or within braces up to the one that closes them.
+     *
+     * @param used a default that is not needed asks for nothing
+     */
+    private String read(int depth, boolean used) {
+        Budget.checkDepth(place, depth);
+        StringBuilder result = new StringBuilder();
+        int braces = 0;
+        while (at < text.length() && !(depth > 0 && braces == 0 && text.charAt(at) == '}')) {
+            char character = text.charAt(at++);
+            if (character != '$' || skip("$")) {
+                braces += character == '{' ? 1 : character == '}' ? -1 : 0;
+                result.append(character);
+            } else {
+                String value = skip("{") ? braced(depth, used) : unbraced(depth);
+                source.budget().spend(place, 0, value.length());
+                result.append(value);
+            }
+        }
+        return result.toString();
+    }
+
+    private String unbraced(int depth) {
+        String name = take(NAME);
+        Optional<String> value = source.variable(name);
+        // Docker takes defaults as they are, and hashes of passwords stand there.
+        if (name.isEmpty() || (value.isEmpty() && depth > 0)) {
+            return '$' + name;
+        }
+        if (value.isEmpty()) {
+            // Not named: it may be the rest of a password.
+            source.warnings().add(place,
+                    "the variable after a $ is not set and counts as empty: set it, or write $$ for a dollar sign");
+        }
+        return value.orElse("");
+    }
+
+    private String braced(int depth, boolean used) {
+        String name = take(NAME);
+        String operator = take(OPERATOR);
+        Optional<String> value = source.variable(name).filter(found -> !found.isEmpty() || !operator.startsWith(":"));
+        String other = operator.isEmpty() ? "" : read(depth + 1, used && value.isPresent() == operator.endsWith("+"));
+        if (name.isEmpty() || !skip("}")) {
+            throw place.fault(
+                    "expected ${NAME}, ${NAME:-default}, ${NAME:+other} or ${NAME:?why}: write $$ for a dollar sign");
+        }
+        if (operator.endsWith("+")) {
+            return value.isPresent() ? other : "";
+        }
+        if (used && value.isEmpty() && operator.endsWith("?")) {
+            throw place.fault("the variable " + name + " needs a value" + (other.isEmpty() ? "" : " (" + other + ')')
+                    + ": set it in the shell or in .env");
+        }
+        if (used && value.isEmpty() && operator.isEmpty()) {
+            source.warnings().add(place, "the variable " + name + " is not set and counts as empty");
+        }
+        return value.orElse(other);
+    }
+
+    private boolean skip(String sign) {
+        boolean found = text.startsWith(sign, at);
+        at += found ? sign.length() : 0;
+        return found;
+    }
+
+    private String take(Pattern pattern) {
+        Matcher matcher = pattern.matcher(text).region(at, text.length());
+        String found = matcher.lookingAt() ? matcher.group() : "";
+        at += found.length();
+        return found;
+    }
+}

@@ -1,0 +1,188 @@
+package dev.mure.compose;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The keys that a mapping may have, and the fields of a message that they stand for. One table serves for checking, merging, reading into a spec and
+ * writing from one.
+ */
+final class Keys implements Form {
+    /** So many keys are listed for somebody whose key is like none of them. */
+    private static final int FEW = 12;
+
+    private final Descriptor type;
+    private final Map<String, Form> forms = new LinkedHashMap<>();
+    private final Map<String, List<FieldDescriptor>> paths = new LinkedHashMap<>();
+    private final Set<String> synonyms = new HashSet<>();
+    private final Map<String, String> idle = new HashMap<>();
+
+    Keys(Descriptor type) {
+        this.type = type;
+    }
+
+    /** Keys of which none stands for a field. */
+    Keys() {
+        this(com.google.protobuf.Empty.getDescriptor());
+    }
+
+    /** A key whose meaning takes code of its own. */
+    Keys key(String key, Form form) {
+        forms.put(key, form);
+        return this;
+    }
+
+    /** Keys that are called like their fields. */
+    Keys fields(String... keys) {
+        Stream.of(keys).forEach(key -> field(key, key));
+        return this;
+    }
+
+    Keys field(String key, String path) {
+        return field(key, path, Forms.of(path(path).getLast()));
+    }
+
+    /** If the form is keys again, those fill the message at the path; at an empty path this same message. */
+    Keys field(String key, String path, Form form) {
+        paths.put(key, path(path));
+        return key(key, form);
+    }
+
+    /** A second key for a field: it is read, and never written. */
+    Keys synonym(String key, String path) {
+        synonyms.add(key);
+        return field(key, path);
+    }
+
+    /** Keys that have no effect here. */
+    Keys idle(String why, String... keys) {
+        for (String key : keys) {
+            idle.put(key, why);
+            key(key, Forms.ANY);
+        }
+        return this;
+    }
+
+    Keys extended() {
+        return key(Extension.KEY, Forms.ANY);
+    }
+
+    @Override
+    public Value read(Value mapping, Source source) {
+        return mapping.mapEntries((key, value) -> {
+            Form form = forms.get(key);
+            if (form == null && (!key.startsWith("x-") || key.equals(Extension.KEY))) {
+                throw value.fault("unknown key: " + advice(key));
+            }
+            return form == null || !value.isGiven() ? value.emptied() : form.read(value, source);
+        }).filter(value -> value.isGiven() || value.merging() != Value.Merging.USUAL);
+    }
+
+    @Override
+    public Value merge(Value earlier, Value later) {
+        return Forms.mergeEntries(earlier, later, key -> forms.getOrDefault(key, Forms.ANY));
+    }
+
+    /** Sets the fields that the long form has keys for, and names the keys without effect. */
+    <B extends Message.Builder> B fill(Value mapping, B message, Warnings warnings) {
+        warn(mapping, warnings);
+        paths.forEach((key, path) -> {
+            if (mapping.has(key)) {
+                set(key, mapping.get(key), path, message, warnings);
+            }
+        });
+        return message;
+    }
+
+    /** One that is turned off asks for nothing. */
+    void warn(Value mapping, Warnings warnings) {
+        mapping.entries().forEach((key, value) -> {
+            String why = idle.get(key);
+            if (why != null && !(value.isText() && value.text().equals("false"))) {
+                warnings.noEffect(value, why);
+            }
+        });
+    }
+
+    private void set(String key, Value value, List<FieldDescriptor> path, Message.Builder message, Warnings warnings) {
+        if (forms.get(key) instanceof Keys keys && path.isEmpty()) {
+            keys.fill(value, message, warnings);
+            return;
+        }
+        FieldDescriptor field = path.getFirst();
+        if (FieldValues.hasFields(field) && !field.isRepeated()) {
+            set(key, value, path.subList(1, path.size()), message.getFieldBuilder(field), warnings);
+            return;
+        }
+        Object read = FieldValues.read(value, field, message);
+        if (synonyms.contains(key) && message.hasField(field) && !message.getField(field).equals(read)) {
+            throw value.fault("differs from what deploy says: keep one of the two");
+        }
+        message.setField(field, read);
+    }
+
+    /** The keys for those fields that the message has. */
+    Value write(Message message) {
+        Map<String, Value> entries = new LinkedHashMap<>();
+        paths.forEach((key, path) -> held(message, path).ifPresent(held -> entries.put(key,
+                forms.get(key) instanceof Keys keys
+                        ? keys.write((Message) held)
+                        : FieldValues.write(held, path.getLast()))));
+        entries.keySet().removeAll(synonyms);
+        return Value.of(entries).filter(value -> value.isText() || !value.parts().isEmpty());
+    }
+
+    /** In the order of this table. */
+    Value ordered(Value mapping) {
+        Map<String, Value> entries = new LinkedHashMap<>();
+        forms.forEach((key, form) -> {
+            if (mapping.has(key)) {
+                entries.put(key, form instanceof Keys keys ? keys.ordered(mapping.get(key)) : mapping.get(key));
+            }
+        });
+        return mapping.as(entries);
+    }
+
+    private static Optional<Object> held(Message message, List<FieldDescriptor> path) {
+        Optional<Object> held = Optional.of(message);
+        for (FieldDescriptor field : path) {
+            held = held.map(Message.class::cast).filter(part -> field.isRepeated() || part.hasField(field))
+                    .map(part -> part.getField(field));
+        }
+        return held;
+    }
+
+    private String advice(String key) {
+        return home(key).map(home -> "it belongs under " + home).orElseGet(() -> Wording.advice(key, forms.keySet(),
+                forms.size() <= FEW
+                        ? "use one of " + String.join(", ", forms.keySet())
+                        : "check its spelling and indentation"));
+    }
+
+    /** Where a key is known that is not indented far enough. */
+    private Optional<String> home(String key) {
+        return forms.entrySet().stream()
+                .filter(entry -> entry.getValue() instanceof Keys keys && keys.forms.containsKey(key))
+                .map(Map.Entry::getKey).reduce((some, other) -> some + " or " + other);
+    }
+
+    private List<FieldDescriptor> path(String names) {
+        List<FieldDescriptor> path = new ArrayList<>();
+        for (String name : names.isEmpty() ? new String[0] : names.split("\\.")) {
+            Descriptor parent = path.isEmpty() ? type : path.getLast().getMessageType();
+            path.add(Objects.requireNonNull(parent.findFieldByName(name), names));
+        }
+        return path;
+    }
+}

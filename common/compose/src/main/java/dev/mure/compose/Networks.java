@@ -1,0 +1,113 @@
+package dev.mure.compose;
+
+import dev.mure.v1.Network;
+import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.StackNetwork;
+import dev.mure.v1.StackService;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** A service's {@code networks} and {@code network_mode}, and the top-level {@code networks}. */
+final class Networks {
+    static final String DEFAULT = "default";
+    static final String HOST = "host";
+
+    private static final String CHOSEN = "addresses are chosen by the cluster";
+    private static final Keys RANGE =
+            new Keys().key("subnet", Forms.TEXT).idle(CHOSEN, "gateway", "ip_range", "aux_addresses");
+    private static final Keys ATTACHMENT = new Keys(NetworkAttachment.getDescriptor())
+            .field("aliases", "aliases", Forms.TEXTS.merged((_, later) -> later))
+            .idle(CHOSEN, "ipv4_address", "ipv6_address", "link_local_ips", "mac_address")
+            .idle("interfaces and routes are set up by the node", "driver_opts", "interface_name", "priority",
+                    "gw_priority")
+            .extended();
+
+    static final Keys DECLARATION = Namespace.declaration(StackNetwork.getDescriptor())
+            .key("driver", Forms.TEXT)
+            .field("driver_opts", "network.options")
+            .field("internal", "network.internal")
+            .field("attachable", "network.attachable")
+            .field("ipam", "",
+                    new Keys().key("driver", Forms.TEXT).key("config", Forms.list(RANGE)).idle(CHOSEN, "options"))
+            .idle("networks have IPv4 addresses", "enable_ipv4", "enable_ipv6");
+    static final Form FORM = Forms.namedOrListed(ATTACHMENT);
+
+    private Networks() {}
+
+    static boolean isOnHost(Value service) {
+        return service.get("network_mode").text().equals(HOST);
+    }
+
+    static List<NetworkAttachment> of(String name, Value service, Namespace namespace) {
+        Value networks = service.get("networks");
+        if (isOnHost(service)) {
+            if (!networks.entries().isEmpty()) {
+                throw networks.fault("not possible with network_mode: host: keep one of the two");
+            }
+            return List.of(NetworkAttachment.newBuilder().setTarget(HOST).build());
+        }
+        if (!service.get("network_mode").text().isEmpty()) {
+            namespace.warnings().noEffect(service.get("network_mode"), "only host has one");
+        }
+        Map<String, Value> joined = networks.entries().isEmpty() ? Map.of(DEFAULT, networks) : networks.entries();
+        return joined.entrySet().stream().map(entry -> attachment(name, entry.getKey(), entry.getValue(), namespace))
+                .sorted(Comparator.comparing(NetworkAttachment::getTarget)).toList();
+    }
+
+    private static NetworkAttachment attachment(String service, String key, Value value, Namespace namespace) {
+        Value network = key.equals(DEFAULT)
+                ? namespace.document().get("networks").get(DEFAULT)
+                : namespace.declared("networks", value.as(key));
+        NetworkAttachment.Builder attachment =
+                ATTACHMENT.fill(value, NetworkAttachment.newBuilder(), namespace.warnings())
+                        .setTarget(namespace.name(key, network));
+        if (!attachment.getTarget().equals(HOST)) {
+            attachment.addAliases(service);
+        }
+        return Extension.apply(value.get(Extension.KEY), attachment).build();
+    }
+
+    /** The stack's own networks; as with Docker, only those that a service is in. */
+    static List<StackNetwork> own(List<StackService> services, Namespace namespace) {
+        Set<String> used = services.stream().flatMap(service -> service.getSpec().getTask().getNetworksList().stream())
+                .map(NetworkAttachment::getTarget).filter(name -> !name.equals(HOST)).collect(Collectors.toSet());
+        Value declared = namespace.document().get("networks");
+        Map<String, StackNetwork> networks = new TreeMap<>();
+        declared.with(DEFAULT, declared.get(DEFAULT)).entries().forEach((key, value) -> {
+            String name = namespace.name(key, value);
+            if (used.contains(name) && !Namespace.isExternal(value)) {
+                networks.putIfAbsent(name, network(name, value, namespace));
+            }
+        });
+        return List.copyOf(networks.values());
+    }
+
+    private static StackNetwork network(String name, Value value, Namespace namespace) {
+        Warnings warnings = namespace.warnings();
+        Value driver = value.get("driver");
+        if (driver.text().equals("bridge")) {
+            warnings.noEffect(driver, "each network spans all nodes, as with overlay");
+        } else if (!driver.textOr("overlay").equals("overlay")) {
+            throw driver.invalid("overlay, the one kind of network that there is");
+        }
+        if (!value.get("ipam").get("driver").textOr(DEFAULT).equals(DEFAULT)) {
+            warnings.noEffect(value.get("ipam").get("driver"), CHOSEN);
+        }
+        StackNetwork.Builder network = DECLARATION.fill(namespace.labelled(value),
+                StackNetwork.newBuilder().setName(name).setNetwork(Network.getDefaultInstance()), warnings);
+        for (Value range : value.get("ipam").get("config").items()) {
+            String subnet = range.get("subnet").text();
+            if (subnet.contains(":") || !network.getNetwork().getSubnet().isEmpty()) {
+                warnings.noEffect(range, "a network has one subnet, of IPv4 addresses");
+            } else {
+                RANGE.warn(range, warnings);
+                network.getNetworkBuilder().setSubnet(subnet);
+            }
+        }
+        return network.build();
+    }
+}

@@ -1,0 +1,160 @@
+package dev.mure.compose;
+
+import dev.mure.docker.InvalidTextException;
+import dev.mure.docker.ShellWords;
+import dev.mure.v1.HealthConfig;
+import dev.mure.v1.LogDriver;
+import dev.mure.v1.Placement;
+import dev.mure.v1.ResourceAmounts;
+import dev.mure.v1.Resources;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Ulimit;
+import dev.mure.v1.UpdateConfig;
+import java.util.Comparator;
+import java.util.List;
+
+/** All keys of a service, in the order in which they are written. {@link ServiceReader} gives meaning to those that are not simply a field. */
+final class ServiceKeys {
+    private static final String CONTAINER = "task.container.";
+    private static final String GPUS = "reserve GPUs with generic_resources";
+
+    private static final Keys UPDATE = new Keys(UpdateConfig.getDescriptor())
+            .fields("parallelism", "delay", "order", "failure_action", "monitor", "max_failure_ratio");
+    private static final Keys DEPLOY = new Keys(ServiceSpec.getDescriptor())
+            .key("mode", Forms.word("replicated", "global", "replicated-job", "global-job"))
+            .field("replicas", "replicated.replicas")
+            .field("endpoint_mode", "endpoint.mode")
+            .fields("labels")
+            .field("placement", "task.placement", new Keys(Placement.getDescriptor())
+                    .fields("constraints")
+                    .key("preferences", Forms.list(new Keys().key("spread", Forms.TEXT)))
+                    .field("max_replicas_per_node", "max_replicas"))
+            .field("resources", "task.resources", new Keys(Resources.getDescriptor())
+                    .field("limits", "limits", amounts().fields("pids"))
+                    .field("reservations", "reservations", amounts()
+                            .field("generic_resources", "generic_resources", Forms.list(Forms.ANY))
+                            .idle(GPUS, "devices")))
+            .field("restart_policy", "task.restart", new Keys(RestartPolicy.getDescriptor())
+                    .fields("condition", "delay", "max_attempts", "window"))
+            .field("update_config", "update", UPDATE)
+            .field("rollback_config", "rollback", UPDATE);
+    private static final Keys ULIMIT = new Keys(Ulimit.getDescriptor()).fields("soft", "hard");
+
+    static final Keys EXTENDS = new Keys().key("service", Forms.TEXT).key("file", Forms.TEXT);
+    static final Keys KEYS = new Keys(ServiceSpec.getDescriptor())
+            .field("image", CONTAINER + "image")
+            .key("extends", Forms.ANY)
+            .key("profiles", Forms.TEXTS)
+            .field("entrypoint", CONTAINER + "command", ServiceKeys::words)
+            .field("command", CONTAINER + "args", ServiceKeys::words)
+            .key("depends_on", Dependencies.FORM)
+            .key("environment", Forms.PAIRS)
+            .key("env_file", Environment.FILES)
+            .key("ports", Ports.FORM)
+            .key("networks", Networks.FORM)
+            .key("network_mode", Forms.TEXT)
+            .key("volumes", Mounts.FORM)
+            .key("tmpfs", Forms.TEXTS)
+            .key("shm_size", Forms.SIZE)
+            .key("secrets", TaskFiles.FORM)
+            .key("configs", TaskFiles.FORM)
+            .field("labels", CONTAINER + "labels")
+            .key("label_file", Forms.list(Forms.PATH))
+            .field("hostname", CONTAINER + "hostname")
+            .field("working_dir", CONTAINER + "dir")
+            .field("user", CONTAINER + "user")
+            .field("group_add", CONTAINER + "groups")
+            .field("init", CONTAINER + "init")
+            .field("tty", CONTAINER + "tty")
+            .field("read_only", CONTAINER + "read_only")
+            .field("stop_signal", CONTAINER + "stop_signal")
+            .field("stop_grace_period", CONTAINER + "stop_grace_period")
+            .field("healthcheck", CONTAINER + "health", new Keys(HealthConfig.getDescriptor())
+                    .field("test", "test", ServiceKeys::test)
+                    .fields("interval", "timeout", "retries", "start_period", "start_interval")
+                    .key("disable", Forms.TRUTH))
+            .key("extra_hosts", Forms.TEXTS.after((hosts, _) -> hosts.isMapping() ? listed(hosts) : hosts))
+            .field("dns", CONTAINER + "dns.nameservers")
+            .field("dns_search", CONTAINER + "dns.search")
+            .field("dns_opt", CONTAINER + "dns.options")
+            .field("cap_add", CONTAINER + "capability_add")
+            .field("cap_drop", CONTAINER + "capability_drop")
+            .field("sysctls", CONTAINER + "sysctls")
+            .key("ulimits",
+                    Forms.named(ULIMIT
+                            .after((limit, _) -> limit.isText() ? limit.orUnder("soft").with("hard", limit) : limit)))
+            .field("oom_score_adj", CONTAINER + "oom_score_adj")
+            .field("logging", "task.log_driver",
+                    new Keys(LogDriver.getDescriptor()).field("driver", "name").fields("options"))
+            .key("restart", Forms.TEXT)
+            .field("deploy", "", DEPLOY)
+            .synonym("scale", "replicated.replicas")
+            .synonym("cpus", "task.resources.limits.nano_cpus")
+            .synonym("mem_limit", "task.resources.limits.memory_bytes")
+            .synonym("pids_limit", "task.resources.limits.pids")
+            .synonym("mem_reservation", "task.resources.reservations.memory_bytes")
+            .key("memswap_limit", Forms.SIZE)
+            .field("mem_swappiness", "task.resources.memory_swappiness")
+            .idle("build and push the image first", "build")
+            .idle("tasks are called after their service", "container_name")
+            .idle("services in one network reach each other by name, on all ports", "expose", "links", "external_links")
+            .idle("name what it needs with cap_add", "privileged")
+            .idle("mount the volumes by their names", "volumes_from")
+            .idle("each node pulls the image for its own platform when it needs it", "platform", "pull_policy",
+                    "pull_refresh_after")
+            .idle("set a limit with cpus", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota", "cpu_rt_period",
+                    "cpu_rt_runtime", "cpu_shares", "cpuset")
+            .idle(GPUS, "gpus")
+            .idle("it is for containers of Windows", "credential_spec", "isolation")
+            .idle("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "pre_stop",
+                    "provider", "use_api_socket")
+            .idle("services have no such setting", "annotations", "blkio_config", "cgroup", "cgroup_parent",
+                    "cgroupns_mode",
+                    "device_cgroup_rules", "devices", "domainname", "ipc", "mac_address", "oom_kill_disable", "pid",
+                    "runtime",
+                    "security_opt", "stdin_open", "storage_opt", "userns_mode", "uts", "volume_driver")
+            .extended();
+    static final Form FORM = KEYS.merged(ServiceKeys::merge);
+
+    private ServiceKeys() {}
+
+    private static Keys amounts() {
+        return new Keys(ResourceAmounts.getDescriptor()).field("cpus", "nano_cpus").field("memory", "memory_bytes");
+    }
+
+    private static Value merge(Value earlier, Value later) {
+        String driver = earlier.get("logging").get("driver").text();
+        // The options of one log driver are wrong for another.
+        boolean sameDriver = driver.isEmpty() || later.get("logging").get("driver").textOr(driver).equals(driver);
+        Value merged = KEYS.merge(sameDriver ? earlier : earlier.without("logging"), later);
+        return earlier.has("volumes") && merged.has("volumes")
+                ? merged.with("volumes", Mounts.sorted(merged.get("volumes")))
+                : merged;
+    }
+
+    private static Value words(Value command, Source source) {
+        if (!command.isText()) {
+            return command.mapItems(word -> Forms.TEXT.read(word, source));
+        }
+        try {
+            return source.isOpen(command)
+                    ? command
+                    : command.as(ShellWords.splitAsInComposeFiles(command.text()).stream().map(command::as).toList());
+        } catch (InvalidTextException e) {
+            throw command.fault("expected " + e.expected());
+        }
+    }
+
+    private static Value test(Value test, Source source) {
+        return words(test.isText() ? test.as(List.of(test.as("CMD-SHELL"), test)) : test, source);
+    }
+
+    /** A name may have several addresses. */
+    private static Value listed(Value hosts) {
+        return hosts.as(hosts.entries().entrySet().stream()
+                .flatMap(host -> host.getValue().items().stream()
+                        .map(address -> address.as(host.getKey() + ':' + address.text())))
+                .sorted(Comparator.comparing(Value::text)).toList());
+    }
+}

@@ -1,0 +1,168 @@
+package dev.mure.compose;
+
+import dev.mure.docker.Capabilities;
+import dev.mure.docker.HostText;
+import dev.mure.docker.PortEntry;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.GlobalJobMode;
+import dev.mure.v1.GlobalMode;
+import dev.mure.v1.HealthConfig;
+import dev.mure.v1.ReplicatedJobMode;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.ResourceAmounts;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.ServiceSpec;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Makes the spec of a service from its long form. Of what Docker reads too, it makes what {@code docker stack deploy} sends, to the order of lists. */
+final class ServiceReader {
+    static final String IMAGE_LABEL = "com.docker.stack.image";
+    /** In {@code x-mure}: variables and ports are not sorted. */
+    static final String KEEP_ORDER = "keep_order";
+
+    private final Value service;
+    private final Namespace namespace;
+    private final Warnings warnings;
+    private final ServiceSpec.Builder spec = ServiceSpec.newBuilder();
+
+    ServiceReader(Value service, Namespace namespace) {
+        this.service = service;
+        this.namespace = namespace;
+        this.warnings = namespace.warnings();
+    }
+
+    /**
+     * The spec.
+     *
+     * @param name its key in the file
+     * @param awaited another service waits for its end
+     */
+    ServiceSpec read(String name, boolean awaited) {
+        String image = service.get("image").text();
+        if (image.isEmpty()) {
+            throw service.fault(service.has("build")
+                    ? "has no image, and nothing is built here: build and push one, and name it with image"
+                    : "has no image: name one with image");
+        }
+        Value deploy = namespace.labelled(service.get("deploy"));
+        ServiceKeys.KEYS.fill(namespace.labelled(service)
+                .with("deploy", deploy.with("labels", deploy.get("labels").with(IMAGE_LABEL, image))), spec, warnings);
+        spec.setName(namespace.stack() + '_' + name);
+        mode(deploy.get("mode"), awaited);
+        if (!deploy.has("restart_policy")) {
+            restart(service.get("restart"), awaited && !deploy.has("mode") ? "no" : "");
+        }
+        for (Value preference : deploy.get("placement").get("preferences").items()) {
+            spec.getTaskBuilder().getPlacementBuilder().addPreferencesBuilder().getSpreadBuilder()
+                    .setSpreadDescriptor(preference.required("spread").text());
+        }
+        spec.getTaskBuilder().addAllNetworks(Networks.of(name, service, namespace));
+        container(spec.getTaskBuilder().getContainerBuilder());
+        limits();
+        ports(service.get("ports"));
+        return Extension.apply(service.get(Extension.KEY).without(KEEP_ORDER), spec).build();
+    }
+
+    private void mode(Value mode, boolean awaited) {
+        ReplicatedMode replicated = spec.getReplicated();
+        if (replicated.hasReplicas() && mode.text().startsWith("global")) {
+            throw mode.fault(mode.text() + " means one task on each node: leave out replicas");
+        }
+        int runs = replicated.hasReplicas() ? replicated.getReplicas() : 1;
+        switch (mode.textOr(awaited ? "replicated-job" : "replicated")) {
+            case "global" -> spec.setGlobal(GlobalMode.getDefaultInstance());
+            case "global-job" -> spec.setGlobalJob(GlobalJobMode.getDefaultInstance());
+            case "replicated-job" -> spec.setReplicatedJob(ReplicatedJobMode.newBuilder().setTotalCompletions(runs));
+            default -> spec.setReplicated(replicated);
+        }
+        if (awaited && !isJob()) {
+            throw mode.fault("another service waits for this one to complete: write " + mode.text() + "-job");
+        }
+        if (isJob()) {
+            Stream.of("update_config", "rollback_config").map(service.get("deploy")::get).filter(Value::isGiven)
+                    .forEach(config -> warnings.noEffect(config, "a job that changes is run anew"));
+            spec.clearUpdate().clearRollback();
+        }
+    }
+
+    private boolean isJob() {
+        return spec.hasReplicatedJob() || spec.hasGlobalJob();
+    }
+
+    private void restart(Value restart, String otherwise) {
+        String[] parts = restart.textOr(otherwise).split(":", 2);
+        switch (parts[0]) {
+            case "", "always", "unless-stopped" -> {
+            }
+            case "on-failure" ->
+                    spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE)
+                            .setMaxAttempts(parts.length == 1 ? 0 : Scalars.count(restart.as(parts[1])));
+            case "no", "false" -> {
+                if (isJob()) {
+                    spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+                } else {
+                    warnings.noEffect(restart, "for what runs once, set deploy.mode to replicated-job");
+                }
+            }
+            default -> throw restart.invalid("one of no, always, unless-stopped, on-failure, on-failure:3");
+        }
+    }
+
+    private void container(ContainerSpec.Builder container) {
+        container.addAllEnv(ordered(service.get("environment").entries().entrySet().stream()
+                .filter(variable -> variable.getValue().isGiven())
+                .map(variable -> variable.getKey() + '=' + variable.getValue().text()), String::compareTo));
+        container.addAllMounts(Mounts.of(service, namespace));
+        service.get("secrets").items().forEach(secret -> container.addSecrets(TaskFiles.secret(secret, namespace)));
+        service.get("configs").items().forEach(config -> container.addConfigs(TaskFiles.config(config, namespace)));
+        service.get("extra_hosts").items().forEach(host -> container.addHosts(Scalars.parse(host, HostText::parse)));
+        new TreeMap<>(service.get("ulimits").entries()).forEach((name, limit) -> container.addUlimitsBuilder()
+                .setName(name)
+                .setSoft(Scalars.number(limit.required("soft"))).setHard(Scalars.number(limit.required("hard"))));
+        if (Scalars.truth(service.get("healthcheck").get("disable"))) {
+            container.setHealth(HealthConfig.newBuilder().addTest("NONE"));
+        }
+        if (service.has("entrypoint") && container.getCommandCount() == 0) {
+            warnings.noEffect(service.get("entrypoint"), "an empty one keeps the image's; name the program here");
+        }
+        List<String> added = Capabilities.shortest(Capabilities.named(container.getCapabilityAddList()));
+        Set<String> dropped =
+                new TreeSet<>(Capabilities.shortest(Capabilities.named(container.getCapabilityDropList())));
+        added.forEach(dropped::remove);
+        container.clearCapabilityAdd().addAllCapabilityAdd(added).clearCapabilityDrop().addAllCapabilityDrop(dropped);
+    }
+
+    /** Compose says −1 for no limit, and counts the memory into that of swap. */
+    private void limits() {
+        ResourceAmounts limits = spec.getTask().getResources().getLimits();
+        if (limits.getPids() == -1) {
+            spec.getTaskBuilder().getResourcesBuilder().getLimitsBuilder().clearPids();
+        }
+        Value both = service.get("memswap_limit");
+        long bytes = both.isGiven() ? Scalars.size(both) : 0;
+        if (bytes > 0 && (limits.getMemoryBytes() == 0 || bytes < limits.getMemoryBytes())) {
+            throw both.fault("is memory and swap together: give a mem_limit that is no larger");
+        }
+        if (bytes != 0 && limits.getMemoryBytes() > 0) {
+            spec.getTaskBuilder().getResourcesBuilder().setSwapBytes(bytes < 0 ? -1 : bytes - limits.getMemoryBytes());
+        }
+    }
+
+    private void ports(Value ports) {
+        if (!Networks.isOnHost(service)) {
+            PortEntry.write(spec, ordered(ports.items().stream().map(port -> Ports.read(port, warnings)),
+                    Comparator.comparingInt(PortEntry::published)));
+        } else if (!ports.items().isEmpty()) {
+            warnings.noEffect(ports, "with network_mode: host the program opens its ports on the node itself");
+        }
+    }
+
+    private <T> List<T> ordered(Stream<T> items, Comparator<T> order) {
+        return (Scalars.truth(service.get(Extension.KEY).get(KEEP_ORDER)) ? items : items.sorted(order)).toList();
+    }
+}

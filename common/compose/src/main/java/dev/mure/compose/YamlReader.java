@@ -1,0 +1,188 @@
+package dev.mure.compose;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.comments.CommentLine;
+import org.snakeyaml.engine.v2.common.Anchor;
+import org.snakeyaml.engine.v2.composer.Composer;
+import org.snakeyaml.engine.v2.exceptions.Mark;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.ReaderException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.parser.ParserImpl;
+import org.snakeyaml.engine.v2.scanner.StreamReader;
+
+/** Reads YAML into values, with aliases and merge keys resolved. No message has any of the text, which may hold passwords. */
+final class YamlReader {
+    private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
+
+    private final Budget budget;
+
+    private YamlReader(Budget budget) {
+        this.budget = budget;
+    }
+
+    /** The documents of a file that are not empty. */
+    static List<Value> read(String file, String text, Budget budget) {
+        Place start = new Place(file, 1);
+        // The default schema leaves merge keys alone, so that a key which stands twice can be told from one that is merged in.
+        LoadSettings settings = LoadSettings.builder()
+                .setMaxAliasesForCollections(Budget.MAX_VALUES)
+                .setAllowNonScalarKeys(true)
+                .setCodePointLimit(Integer.MAX_VALUE)
+                // Read in pieces, a long line would be copied again for each.
+                .setBufferSize(text.length() + 1)
+                .build();
+        List<Value> documents = new ArrayList<>();
+        try {
+            new BoundedComposer(settings, text, start).forEachRemaining(
+                    node -> documents.add(new YamlReader(budget).value(node, start.at(line(node.getStartMark())), 0)));
+        } catch (MarkedYamlEngineException e) {
+            throw fault(start, e);
+        } catch (ReaderException e) {
+            int line = (int) text.substring(0, text.indexOf(e.getCodePoint()) + 1).lines().count();
+            throw start.at(line)
+                    .fault("YAML does not allow the character U+%04X: remove it".formatted(e.getCodePoint()));
+        } catch (YamlEngineException | IllegalArgumentException e) {
+            throw start.at(0).fault("not valid YAML: check its directives, anchors, tags and escapes");
+        }
+        return documents.stream().filter(Value::isGiven).toList();
+    }
+
+    private static ComposeException fault(Place file, MarkedYamlEngineException e) {
+        Place place = file.at(line(e.getProblemMark()));
+        Place begin = e.getContextMark().isPresent() ? file.at(line(e.getContextMark())) : place;
+        String problem = e.getContext() + ' ' + e.getProblem();
+        if (problem.contains("TAB")) {
+            return place.fault("not valid YAML: write blanks in place of the tab");
+        } else if (problem.contains("alias")) {
+            return place.fault(
+                    "not valid YAML: no anchor above has the name after the *: correct it, or put the value in quotes");
+        } else if (problem.contains("escape")) {
+            return place.fault("not valid YAML: a backslash in double quotes: write two, or use single quotes");
+        } else if (problem.contains("quoted scalar")) {
+            return begin.fault("not valid YAML: close the quote");
+        } else if (problem.contains("simple key")) {
+            return begin.fault("not valid YAML: expected KEY: VALUE, with a blank after the colon");
+        } else if (problem.contains("flow")) {
+            return begin
+                    .fault("not valid YAML: close the bracket, and put values with ${...} or commas in it in quotes");
+        }
+        return place.fault("not valid YAML at column " + (e.getProblemMark().map(Mark::getColumn).orElse(0) + 1)
+                + ": check the indentation here and above, and put values with \": \" or a sign at their start in quotes");
+    }
+
+    private Value value(Node node, Place place, int depth) {
+        if (node.isRecursive()) {
+            throw place.fault("has an alias of itself in it: remove the alias");
+        }
+        Budget.checkDepth(place, depth);
+        budget.spend(place, 1, node instanceof ScalarNode scalar ? scalar.getValue().length() : 0);
+        Value empty = new Value(place, new Value.Nothing(), merging(node.getTag(), place));
+        if (empty.merging() == Value.Merging.RESET) {
+            return empty;
+        }
+        return switch (node) {
+            case ScalarNode scalar when scalar.isPlain() ->
+                    NULLS.contains(scalar.getValue()) ? empty : empty.asBare(scalar.getValue());
+            case ScalarNode scalar -> empty.as(scalar.getValue());
+            case SequenceNode list -> empty.as(list.getValue().stream()
+                    .map(item -> value(item, place.at(line(item.getStartMark())), depth + 1)).toList());
+            default -> empty.as(entries((MappingNode) node, place, depth + 1));
+        };
+    }
+
+    private Map<String, Value> entries(MappingNode mapping, Place place, int depth) {
+        Map<String, Value> entries = new LinkedHashMap<>();
+        List<Value> merged = new ArrayList<>();
+        for (NodeTuple entry : mapping.getValue()) {
+            int line = line(entry.getKeyNode().getStartMark());
+            if (!(entry.getKeyNode() instanceof ScalarNode key)) {
+                throw place.at(line).fault("a value that begins with {{ needs quotes around it");
+            }
+            budget.spend(place, 0, key.getValue().length());
+            if (key.isPlain() && key.getValue().equals("<<")) {
+                Value others = value(entry.getValueNode(), place.at(line), depth);
+                merged.addAll(others.isList() ? others.items() : List.of(others));
+                continue;
+            }
+            Value value = value(entry.getValueNode(), place.below(key.getValue(), line), depth);
+            Value first = entries.put(key.getValue(), value);
+            if (first != null) {
+                throw value.fault("stands in line " + first.place().line() + " already: keep one of the two");
+            }
+        }
+        merged.forEach(other -> other.entries().forEach(entries::putIfAbsent));
+        return entries;
+    }
+
+    private static Value.Merging merging(Tag tag, Place place) {
+        return switch (tag.getValue()) {
+            case "!reset" -> Value.Merging.RESET;
+            case "!override" -> Value.Merging.OVERRIDE;
+            default -> {
+                if (!Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.SEQ, Tag.MAP, Tag.ENV_TAG)
+                        .contains(tag)) {
+                    throw place
+                            .fault("unknown tag: use !reset or !override, or put a value that begins with ! in quotes");
+                }
+                yield Value.Merging.USUAL;
+            }
+        };
+    }
+
+    private static int line(Optional<Mark> mark) {
+        return mark.map(found -> found.getLine() + 1).orElse(0);
+    }
+
+    /** The library's own goes as deep and as far as a file leads it. */
+    private static final class BoundedComposer extends Composer {
+        private final Place file;
+        private int depth;
+        private int nodes;
+
+        BoundedComposer(LoadSettings settings, String text, Place file) {
+            super(settings, new ParserImpl(settings, new StreamReader(settings, text)));
+            this.file = file;
+        }
+
+        @Override
+        protected Node composeScalarNode(Optional<Anchor> anchor, List<CommentLine> comments) {
+            return bounded(() -> super.composeScalarNode(anchor, comments));
+        }
+
+        @Override
+        protected SequenceNode composeSequenceNode(Optional<Anchor> anchor) {
+            return bounded(() -> super.composeSequenceNode(anchor));
+        }
+
+        @Override
+        protected Node composeMappingNode(Optional<Anchor> anchor) {
+            return bounded(() -> super.composeMappingNode(anchor));
+        }
+
+        private <T> T bounded(Supplier<T> composing) {
+            Place place = file.at(line(parser.peekEvent().getStartMark()));
+            Budget.checkDepth(place, depth++);
+            // Keys are nodes too.
+            if (++nodes > 2 * Budget.MAX_VALUES) {
+                throw Budget.tooMuch(place);
+            }
+            T node = composing.get();
+            depth--;
+            return node;
+        }
+    }
+}

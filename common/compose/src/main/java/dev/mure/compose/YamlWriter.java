@@ -1,0 +1,64 @@
+package dev.mure.compose;
+
+import java.io.StringWriter;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.api.Dump;
+import org.snakeyaml.engine.v2.api.DumpSettings;
+import org.snakeyaml.engine.v2.api.StreamDataWriter;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+import org.snakeyaml.engine.v2.common.ScalarStyle;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.schema.CoreSchema;
+
+/** Writes values as YAML that readers of its versions 1.1 and 1.2 take alike. */
+final class YamlWriter {
+    /** What some reader takes for a number, a time, a truth value or nothing. */
+    private static final Pattern AMBIGUOUS = Pattern.compile(
+            "(?i)|[-+.]?[0-9][-+0-9a-fotxz_.: ]*|[-+]?\\.(inf|nan)|y|n|yes|no|on|off|true|false|null|~|<<|=");
+    /** Line ends of other kinds, and what can't be seen, survive only as escapes. */
+    private static final Pattern FRAGILE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}&&[^\\n\\t]]|\\A\\s");
+    private static final DumpSettings SETTINGS = DumpSettings.builder().setSchema(new CoreSchema())
+            .setIndicatorIndent(2).setIndentWithIndicator(true).setSplitLines(false).build();
+
+    private YamlWriter() {}
+
+    static String write(Value document) {
+        Output output = new Output();
+        new Dump(SETTINGS).dumpNode(node(document), output);
+        return output.toString();
+    }
+
+    private static Node node(Value value) {
+        return switch (value.content()) {
+            case Value.Nothing _ -> bare("null");
+            case Value.Text text -> text.bare() ? bare(text.text()) : text(text.text());
+            case Value.Items list ->
+                    new SequenceNode(Tag.SEQ, list.items().stream().map(YamlWriter::node).toList(), FlowStyle.BLOCK);
+            case Value.Entries mapping -> new MappingNode(Tag.MAP, mapping.entries().entrySet().stream()
+                    .map(entry -> new NodeTuple(text(entry.getKey()), node(entry.getValue()))).toList(),
+                    FlowStyle.BLOCK);
+        };
+    }
+
+    private static Node bare(String word) {
+        Tag tag = SETTINGS.getSchema().getScalarResolver().resolve(word, true);
+        return Set.of(Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL).contains(tag)
+                ? new ScalarNode(tag, word, ScalarStyle.PLAIN)
+                : text(word);
+    }
+
+    private static Node text(String text) {
+        if (AMBIGUOUS.matcher(text).matches() || FRAGILE.matcher(text).find()) {
+            return new ScalarNode(Tag.STR, text, ScalarStyle.DOUBLE_QUOTED);
+        }
+        return new ScalarNode(Tag.STR, text, text.contains("\n") ? ScalarStyle.LITERAL : ScalarStyle.PLAIN);
+    }
+
+    private static final class Output extends StringWriter implements StreamDataWriter {}
+}

@@ -1,0 +1,101 @@
+package dev.mure.compose;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Docker's own client, where there is one of 23 or newer, says what the files mean. */
+@Tag("long")
+class DockerAsJudgeTest {
+    private static final Optional<Path> CLIENT = Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
+            .map(folder -> Path.of(folder, "docker")).filter(Files::isExecutable).findFirst();
+
+    @BeforeAll
+    static void needsAClient(@TempDir Path scratch) throws Exception {
+        assumeTrue(CLIENT.isPresent(), "no docker");
+        String version = docker(scratch, scratch, List.of("--version"));
+        assumeTrue(version.matches("(?s)Docker version (2[3-9]|[3-9]\\d)\\..*"), version);
+    }
+
+    static List<Sample> samples() throws IOException {
+        return Sample.in("docker");
+    }
+
+    @ParameterizedTest
+    @MethodSource("samples")
+    void deploysTheSameSpecs(Sample sample, @TempDir Path scratch) throws Exception {
+        assertThat(Sample.specs(sample.stack())).isEqualTo(deployed(sample.files(), sample.folder(), scratch));
+    }
+
+    @ParameterizedTest
+    @MethodSource("samples")
+    void deploysTheSameFromOurConfig(Sample sample, @TempDir Path scratch) throws Exception {
+        Files.writeString(scratch.resolve("all.yml"), sample.load(true).config());
+
+        assertThat(deployed(List.of("all.yml"), scratch, scratch)).isEqualTo(Sample.specs(sample.stack()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("samples")
+    void printsAConfigThatMeansTheSame(Sample sample, @TempDir Path scratch) throws Exception {
+        String config = docker(sample.folder(), scratch, List.of("-H", "unix://" + scratch.resolve("none"), "stack",
+                "config", "-c", String.join(",", sample.files())));
+        // It does not write dollar signs so that they can be read again.
+        String escaped =
+                YamlWriter.write(Interpolation.escaped(YamlReader.read("config", config, new Budget()).getFirst()));
+        StackSpec judged = Sample.piped(escaped, sample.folder(), Map.of()).stack(Sample.STACK);
+
+        assertThat(Sample.specs(sample.stack())).isEqualTo(Sample.specs(judged));
+        assertThat(sample.stack().toBuilder().clearServices().build())
+                .isEqualTo(judged.toBuilder().clearServices().build());
+    }
+
+    private static List<ServiceSpec> deployed(List<String> files, Path folder, Path scratch) throws Exception {
+        try (RecordingSwarm swarm = new RecordingSwarm()) {
+            docker(folder, scratch, List.of("-H", swarm.address(), "stack", "deploy", "--resolve-image", "never", "-c",
+                    String.join(",", files), Sample.STACK));
+            StackSpec.Builder stack = swarm.received().toBuilder();
+            for (StackService.Builder service : stack.getServicesBuilderList()) {
+                // To managers an image is the same with and without it.
+                ContainerSpec.Builder container = service.getSpecBuilder().getTaskBuilder().getContainerBuilder();
+                container.setImage(container.getImage().replace(":latest", ""));
+            }
+            return Sample.specs(stack.build());
+        }
+    }
+
+    private static String docker(Path folder, Path scratch, List<String> arguments) throws Exception {
+        Path output = scratch.resolve("output");
+        Path errors = scratch.resolve("errors");
+        ProcessBuilder command = new ProcessBuilder(CLIENT.orElseThrow().toString(), "--config", scratch.toString())
+                .directory(folder.toFile()).redirectOutput(output.toFile()).redirectError(errors.toFile());
+        command.command().addAll(arguments);
+        command.environment().clear();
+        command.environment().putAll(Sample.SHELL);
+        Process process = command.start();
+        try {
+            assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
+            assertThat(process.exitValue()).as(Files.readString(errors)).isZero();
+            return Files.readString(output);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.mure.compose;
+
+import com.google.gson.JsonParser;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.SpecReader;
+import dev.mure.v1.StackSpec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** As much of Docker's API as {@code docker stack deploy} needs, which keeps the services that it is sent. All that they name is there. */
+final class RecordingSwarm implements AutoCloseable {
+    private final HttpServer server =
+            HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+    private final List<String> services = new CopyOnWriteArrayList<>();
+
+    RecordingSwarm() throws IOException {
+        server.createContext("/", exchange -> {
+            try (exchange) {
+                byte[] answer = answer(exchange).getBytes(StandardCharsets.UTF_8);
+                exchange.getResponseHeaders().add("Api-Version", "1.47");
+                exchange.getResponseHeaders().add("Connection", "close");
+                exchange.sendResponseHeaders(200, answer.length == 0 ? -1 : answer.length);
+                exchange.getResponseBody().write(answer);
+            }
+        });
+        server.start();
+    }
+
+    String address() {
+        return "tcp://127.0.0.1:" + server.getAddress().getPort();
+    }
+
+    /** As a manager reads them. */
+    StackSpec received() throws InvalidFieldException {
+        StackSpec.Builder stack = StackSpec.newBuilder();
+        for (String json : services) {
+            String complete = json.replace("{\"TargetPort\"", "{\"Protocol\":\"tcp\",\"TargetPort\"");
+            stack.addServicesBuilder()
+                    .setSpec(SpecReader.service(JsonParser.parseString(complete).getAsJsonObject()).spec());
+        }
+        return stack.build();
+    }
+
+    private String answer(HttpExchange exchange) throws IOException {
+        String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+        return switch (exchange.getRequestURI().getPath().replaceFirst("^/v[0-9.]+", "")) {
+            case "/_ping" -> "";
+            case "/info" -> "{\"Swarm\": {\"ControlAvailable\": true}}";
+            case "/networks", "/services" -> "[]";
+            case "/secrets",
+                    "/configs" -> JsonParser.parseString(exchange.getRequestURI().getQuery().replace("filters=", ""))
+                            .getAsJsonObject().getAsJsonObject("name").keySet().stream()
+                            .map("{\"ID\": \"id\", \"Spec\": {\"Name\": \"%s\"}}"::formatted).toList().toString();
+            case "/services/create" -> {
+                services.add(body);
+                yield "{\"ID\": \"id\"}";
+            }
+            default -> "{\"ID\": \"id\", \"Scope\": \"swarm\"}";
+        };
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+    }
+}

@@ -1,0 +1,18 @@
+# has: env: COMMENT=x env: DOLLAR=1.2 env: LEVEL=info env: QUOTED=q
+# has: env: COMMENT=x # y
+# has: env: REGION=north env: TAG=0.1 env: TOKEN=open#sesame
+# has: key: LEVEL value: error
+services:
+  long:
+    image: app:1
+    env_file:
+      - path: ../docker/parts/app.env
+      - {path: local.env, required: false}
+  raw:
+    image: app:1
+    env_file:
+      - {path: ../docker/parts/app.env, format: raw}
+  exported:
+    image: app:1
+    env_file: .env
+    label_file: ../docker/parts/prod.env

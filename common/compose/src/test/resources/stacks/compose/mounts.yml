@@ -1,0 +1,14 @@
+# has: source: shop_v target: /data
+# has: non_recursive: true create_mountpoint: true
+# has: subpath: logs
+# warns: selinux: has no effect
+services:
+  app:
+    image: app:1
+    volumes:
+      - v:/data
+      - ./conf:/conf:ro,Z
+      - {source: v, target: /logs, volume: {subpath: logs}}
+      - {type: bind, source: /srv, target: /srv, bind: {create_host_path: true, recursive: disabled}}
+volumes:
+  v:

@@ -1,0 +1,5 @@
+services:
+  queue:
+    image: queue:${QUEUE}
+    environment: [QUEUE]
+    volumes: ["./spool:/spool"]

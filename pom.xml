@@ -21,6 +21,7 @@
   <modules>
     <module>common/picocli</module>
     <module>proto</module>
+    <module>client</module>
     <module>common/features</module>
     <module>common/node</module>
     <module>common/docker</module>
@@ -49,6 +50,8 @@
     <!-- Fixed, so that the same sources give the same bytes. -->
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
+    <!-- For the modules that other people's programs use. -->
+    <library.release>17</library.release>
     <!-- Every warning breaks the build. While a change is in the works: -Dmaven.compiler.failOnWarning=false -->
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
     <!-- Half of the compiler's time. Who only wants to run it says -Derror.prone=-g instead. -->
@@ -116,6 +119,11 @@
       <dependency>
         <groupId>dev.mure</groupId>
         <artifactId>mure-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.mure</groupId>
+        <artifactId>mure-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

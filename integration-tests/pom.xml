@@ -20,7 +20,7 @@
   <dependencies>
     <dependency>
       <groupId>dev.mure</groupId>
-      <artifactId>mure-proto</artifactId>
+      <artifactId>mure-client</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -12,6 +12,10 @@
   <name>Mure :: proto</name>
   <description>The schema of what is stored, replicated and sent.</description>
 
+  <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>

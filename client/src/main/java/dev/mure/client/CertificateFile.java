@@ -1,0 +1,105 @@
+package dev.mure.client;
+
+import io.grpc.ChannelCredentials;
+import io.grpc.Status;
+import io.grpc.TlsChannelCredentials;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** What {@code mure swarm client-certificate} writes: the client's certificate, the cluster's root, the key. */
+final class CertificateFile {
+
+    private static final Pattern BLOCK =
+            Pattern.compile("-----BEGIN (CERTIFICATE|PRIVATE KEY)-----[A-Za-z0-9+/=\\s]+-----END \\1-----");
+    private static final int MAX_BYTES = 64 << 10;
+
+    private final Path path;
+    private Content content;
+
+    /** The file at one time. */
+    record Content(String text, ChannelCredentials credentials, Instant expires) {
+        /** Without the key. */
+        @Override
+        public String toString() {
+            return "good until " + expires;
+        }
+    }
+
+    CertificateFile(Path path) {
+        this.path = path;
+        try {
+            content = parse(text());
+        } catch (IOException | CertificateException e) {
+            throw new IllegalArgumentException("the client certificate " + path + " can't be used (" + reason(e)
+                    + "): have one made with 'mure swarm client-certificate -o FILE NAME'", e);
+        }
+    }
+
+    /** Looks at the file each time, so that a renewal needs no restart. */
+    synchronized Content current() {
+        try {
+            String text = text();
+            if (!text.equals(content.text())) {
+                content = parse(text);
+            }
+        } catch (IOException | CertificateException e) {
+            // Somebody may be copying a new one there. The last one serves as long as it is good.
+        }
+        if (Instant.now().isAfter(content.expires())) {
+            throw Status.UNAUTHENTICATED.withDescription("the client certificate " + path + " has expired on "
+                    + content.expires() + ": have another made with 'mure swarm client-certificate'")
+                    .asRuntimeException();
+        }
+        return content;
+    }
+
+    private String text() throws IOException {
+        try (InputStream in = Files.newInputStream(path)) {
+            // PEM is ASCII, and so is UTF-16 without its zeros, which is how PowerShell saves what a command prints.
+            return new String(in.readNBytes(MAX_BYTES), StandardCharsets.ISO_8859_1).replace("\0", "");
+        }
+    }
+
+    private static Content parse(String text) throws IOException, CertificateException {
+        List<String> certificates = new ArrayList<>();
+        List<String> keys = new ArrayList<>();
+        for (Matcher block = BLOCK.matcher(text); block.find();) {
+            (block.group(1).equals("CERTIFICATE") ? certificates : keys).add(block.group());
+        }
+        if (certificates.size() < 2 || keys.size() != 1) {
+            throw new CertificateException("expected a certificate, the cluster's root and a private key in it");
+        }
+        List<String> own = certificates.subList(0, 1);
+        X509Certificate certificate =
+                (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(stream(own));
+        return new Content(text, TlsChannelCredentials.newBuilder()
+                .keyManager(stream(own), stream(keys))
+                .trustManager(stream(certificates.subList(1, certificates.size())))
+                .build(), certificate.getNotAfter().toInstant());
+    }
+
+    private static InputStream stream(List<String> blocks) {
+        return new ByteArrayInputStream(String.join("\n", blocks).getBytes(StandardCharsets.US_ASCII));
+    }
+
+    private static String reason(Exception failure) {
+        if (failure instanceof NoSuchFileException) {
+            return "no such file";
+        }
+        return failure instanceof AccessDeniedException ? "permission denied" : String.valueOf(failure.getMessage());
+    }
+}

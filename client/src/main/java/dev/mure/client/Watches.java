@@ -1,0 +1,31 @@
+package dev.mure.client;
+
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
+import dev.mure.v1.WatchServiceRequest;
+
+/** The streams that any manager can go on with, by the state index. */
+final class Watches {
+
+    private Watches() {}
+
+    static boolean isOne(Object request) {
+        return request instanceof WatchServiceRequest || request instanceof WatchEventsRequest;
+    }
+
+    /** The request for what comes after that answer. */
+    @SuppressWarnings("unchecked") // A builder builds its own type.
+    static <Q> Q after(Q request, Object answer) {
+        if (request instanceof WatchServiceRequest watch && answer instanceof ServiceProgress progress
+                && progress.hasService()) {
+            // By id: the name may be another service's by then.
+            return (Q) watch.toBuilder().setService(progress.getService().getId()).setMinIndex(progress.getIndex())
+                    .build();
+        }
+        if (request instanceof WatchEventsRequest watch && answer instanceof WatchEventsResponse events) {
+            return (Q) watch.toBuilder().setAfterIndex(events.getIndex()).build();
+        }
+        return request;
+    }
+}

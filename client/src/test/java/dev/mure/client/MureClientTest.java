@@ -1,0 +1,207 @@
+package dev.mure.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mure.v1.BackUpClusterRequest;
+import dev.mure.v1.BackUpClusterResponse;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.Event;
+import dev.mure.v1.LeaveSwarmRequest;
+import dev.mure.v1.ListNodesRequest;
+import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.RequestId;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
+import dev.mure.v1.WatchServiceRequest;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Timeout(60)
+class MureClientTest {
+
+    private static final ServiceSpec WEB = ServiceSpec.newBuilder().setName("web").build();
+    private static final CreateServiceResponse CREATED = CreateServiceResponse.newBuilder().setId("id").build();
+    private static final Duration LIMIT = Duration.ofMinutes(1);
+
+    private static MureClient client(Manager... managers) {
+        return MureClient.of(List.of(managers));
+    }
+
+    private static RequestId id(ScriptedManager manager, int number) {
+        return ((CreateServiceRequest) manager.requests.get(number)).getRequest();
+    }
+
+    @Test
+    void repeatsAChangeWithItsIdAndStaysWithWhoAnswered() {
+        ScriptedManager first = new ScriptedManager("m1", Status.UNKNOWN);
+        ScriptedManager second = new ScriptedManager("m2", CREATED, CREATED);
+        MureClient client = client(first, second);
+
+        assertThat(client.create(WEB)).isEqualTo("id");
+        client.create(WEB);
+
+        assertThat(first.requests).hasSize(1);
+        assertThat(id(first, 0).getFirstIndex()).isZero();
+        assertThat(id(second, 0).getFirstIndex()).isEqualTo(ScriptedManager.INDEX);
+        assertThat(id(second, 0).getId()).isEqualTo(id(first, 0).getId()).isNotEqualTo(id(second, 1).getId());
+    }
+
+    @Test
+    void keepsTheCallersOwnId() {
+        ScriptedManager manager = new ScriptedManager("m1", Status.UNAVAILABLE, CREATED);
+        CreateServiceRequest request = CreateServiceRequest.newBuilder()
+                .setRequest(RequestId.newBuilder().setId("build-7").setFirstIndex(3)).build();
+
+        assertThat(client(manager).control().createService(request)).isEqualTo(CREATED);
+        assertThat(manager.requests).containsExactly(request, request);
+    }
+
+    @Test
+    void repeatsNoRefusalAndNothingWhoseAnswerIsForgotten() throws IOException {
+        StatusRuntimeException forgotten = ConnectError.ofUnary("""
+                {"code": "unknown", "message": "forgotten", "details": [{"type": "mure.v1.AnswerForgotten", "value": ""}]}
+                """.getBytes(StandardCharsets.UTF_8));
+        MureClient client = client(new ScriptedManager("m1", Status.ALREADY_EXISTS, forgotten, CREATED));
+
+        assertThatThrownBy(() -> client.create(WEB)).hasMessage("ALREADY_EXISTS");
+        assertThatThrownBy(() -> client.create(WEB)).hasMessage("UNKNOWN: forgotten");
+    }
+
+    @Test
+    void saysInTheEndWhetherSomethingMayHaveChanged() {
+        MureClient client = client(new ScriptedManager("m1")).withPatience(Duration.ofMillis(50));
+
+        assertThatThrownBy(client::services).hasMessage("UNAVAILABLE: no manager could answer (m1: dead)");
+        assertThatThrownBy(() -> client.create(WEB)).hasMessageStartingWith("UNKNOWN: the change may have been made");
+    }
+
+    @Test
+    void sendsARequestOnceAndAsItIsIfToldSo() {
+        ScriptedManager manager = new ScriptedManager("m1", Status.UNAVAILABLE, CREATED);
+
+        assertThatThrownBy(() -> client(manager).withoutRepeats().create(WEB)).hasMessage("UNAVAILABLE");
+        assertThat(id(manager, 0)).isEqualTo(RequestId.getDefaultInstance());
+    }
+
+    @Test
+    void neverHasOneManagerLeaveInPlaceOfAnother() {
+        MureClient client = client(new ScriptedManager("m1"), new ScriptedManager("m2"));
+
+        assertThatThrownBy(() -> client.control().leaveSwarm(LeaveSwarmRequest.getDefaultInstance()))
+                .hasMessageStartingWith("FAILED_PRECONDITION: LeaveSwarm is about one manager");
+    }
+
+    @Test
+    void closingEndsACall() {
+        MureClient client = client(new ScriptedManager("m1"));
+        Future<ListNodesResponse> call =
+                ControlGrpc.newFutureStub(client.channel()).listNodes(ListNodesRequest.getDefaultInstance());
+
+        client.close();
+
+        assertThatThrownBy(call::get).cause().hasMessage("CANCELLED: the client is closed");
+    }
+
+    private static ServiceProgress progress(long index, long revision, String state) {
+        ServiceProgress.Builder progress = ServiceProgress.newBuilder().setIndex(index);
+        progress.getServiceBuilder().setId("id").setRevision(revision).getRolloutBuilder().setToRevision(revision)
+                .setState(RolloutState.valueOf("ROLLOUT_STATE_" + state));
+        return progress.build();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, COMPLETED, COMPLETED", "2, UNSPECIFIED, COMPLETED", "2, PAUSED, PAUSED", "3, UPDATING, REPLACED",
+        "3, COMPLETED, REPLACED", "1, ROLLBACK_COMPLETED, ROLLED_BACK", "1, ROLLBACK_PAUSED, ROLLBACK_PAUSED"})
+    void followsARolloutToItsEndAtTheNextManager(long revision, String state, RolloutEnd.Outcome outcome) {
+        ScriptedManager second = new ScriptedManager("m2", progress(9, revision, state));
+        MureClient client = client(new ScriptedManager("m1", progress(8, 2, "UPDATING")), second);
+        List<Long> seen = new ArrayList<>();
+
+        RolloutEnd end = client.awaitRollout(UpdateServiceResponse.newBuilder().setRevision(2).build(), LIMIT,
+                progress -> seen.add(progress.getIndex()));
+
+        assertThat(end.outcome()).isEqualTo(outcome);
+        assertThat(seen).containsExactly(8L, 9L);
+        assertThat(second.requests)
+                .containsExactly(WatchServiceRequest.newBuilder().setService("id").setMinIndex(8).build());
+    }
+
+    @Test
+    void takesAFailureOfTheCallerForNoneOfAManager() {
+        StatusRuntimeException own = Status.UNAVAILABLE.asRuntimeException();
+        MureClient client = client(new ScriptedManager("m1", progress(8, 2, "UPDATING")));
+
+        assertThatThrownBy(() -> client.followService("web", LIMIT, progress -> {
+            throw own;
+        })).isSameAs(own);
+    }
+
+    private static WatchEventsResponse event(long index) {
+        return WatchEventsResponse.newBuilder().setIndex(index).addEvents(Event.newBuilder().setIndex(index)).build();
+    }
+
+    @Test
+    void goesOnAfterTheLastEventWhenAManagerIsQuiet() {
+        ScriptedManager second = new ScriptedManager("m2", event(6), ScriptedManager.END);
+        MureClient client = client(new ScriptedManager("m1", event(5), Status.DEADLINE_EXCEEDED), second);
+
+        assertThat(client.control().watchEvents(WatchEventsRequest.getDefaultInstance())).toIterable()
+                .containsExactly(event(5), event(6));
+        assertThat(second.requests).containsExactly(WatchEventsRequest.newBuilder().setAfterIndex(5).build());
+    }
+
+    @Test
+    void putsNoBackupTogetherOfTwo() {
+        BackUpClusterResponse part = BackUpClusterResponse.getDefaultInstance();
+        Iterator<BackUpClusterResponse> parts =
+                client(new ScriptedManager("m1"), new ScriptedManager("m2", part), new ScriptedManager("m3", part))
+                        .control().backUpCluster(BackUpClusterRequest.getDefaultInstance());
+
+        assertThat(parts.next()).isEqualTo(part);
+        assertThatThrownBy(parts::next).hasMessage("UNAVAILABLE: dead");
+    }
+
+    @Test
+    void givesUpOnASocketThatSaysNothing(@TempDir Path folder) throws IOException {
+        Path socket = folder.resolve("mure.sock");
+        try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            silent.bind(UnixDomainSocketAddress.of(socket));
+
+            assertThatThrownBy(MureClient.local(List.of(socket)).withPatience(Duration.ofMillis(200))::nodes)
+                    .hasMessage("UNAVAILABLE: no manager could answer (" + socket + ": no answer in time)");
+        }
+    }
+
+    @Test
+    void saysWhatIsWrongWithACertificate(@TempDir Path folder) throws IOException {
+        Path file = folder.resolve("deploy.pem");
+        assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost"))).hasMessageContaining("no such file");
+        Files.writeString(file, "hello");
+        assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost")))
+                .hasMessageContaining("expected a certificate, the cluster's root and a private key");
+    }
+}

@@ -1,0 +1,76 @@
+package dev.mure.client;
+
+import dev.mure.v1.GetClusterRequest;
+import dev.mure.v1.GetClusterResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+
+/** Answers what it was told to, one after the other, and is dead after that. It always tells its index. */
+final class ScriptedManager implements Manager {
+
+    static final long INDEX = 17;
+    /** A stream ends well. */
+    static final Object END = new Object();
+
+    final List<Object> requests = new CopyOnWriteArrayList<>();
+    private final String name;
+    private final Queue<Object> script;
+
+    ScriptedManager(String name, Object... script) {
+        this.name = name;
+        this.script = new ConcurrentLinkedQueue<>(List.of(script));
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Deadline deadline) {
+        return request instanceof GetClusterRequest
+                ? (R) GetClusterResponse.newBuilder().setIndex(INDEX).build()
+                : Objects.requireNonNull(open(method, request).next(deadline));
+    }
+
+    @Override
+    public <Q, R> Answers<R> open(MethodDescriptor<Q, R> method, Q request) {
+        requests.add(request);
+        return new Answers<>() {
+            @Override
+            @SuppressWarnings("unchecked")
+            public @Nullable R next(Deadline deadline) {
+                Object next = Objects.requireNonNullElse(script.poll(), Status.UNAVAILABLE.withDescription("dead"));
+                if (next instanceof Status status) {
+                    throw status.asRuntimeException();
+                }
+                if (next instanceof StatusRuntimeException failure) {
+                    throw failure;
+                }
+                return next.equals(END) ? null : (R) next;
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Override
+    public <Q, R> ClientCall<Q, R> duplex(MethodDescriptor<Q, R> method, CallOptions options) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void close() {}
+
+    @Override
+    public String toString() {
+        return name;
+    }
+}

@@ -1,0 +1,98 @@
+package dev.mure.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mure.client.MureClient;
+import dev.mure.client.RolloutEnd;
+import dev.mure.it.cluster.ManagerNode;
+import dev.mure.v1.Event;
+import dev.mure.v1.Label;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceView;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The library for programs, at ports and at sockets. */
+class MureClientIT {
+
+    private static final Duration LIMIT = Duration.ofSeconds(90);
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.handedOn();
+
+    @TempDir
+    Path folder;
+
+    private Path certificate() {
+        Path file = folder.resolve("deploy.pem");
+        SHARED.get().cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "deploy")
+                .succeeded();
+        return file;
+    }
+
+    /** Begins with that manager. */
+    private MureClient client(String way, ManagerNode first) {
+        Stream<ManagerNode> managers = Stream.concat(Stream.of(first), SHARED.get().managers().stream()).distinct();
+        return way.equals("ports")
+                ? MureClient.connect(certificate(), managers.map(ManagerNode::address).toList())
+                : MureClient.local(managers.map(manager -> manager.dataDir().resolve("mure.sock")).toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ports", "sockets"})
+    void followsAnUpdateAndItsEventsThroughAKilledLeader(String way) {
+        ManagerNode leader = SHARED.get().awaitLeader();
+        try (MureClient mure = client(way, leader)) {
+            String id = mure.create(Specs.service(way, "redis:3.0.6", 2));
+            ServiceProgress running =
+                    mure.followService(way, LIMIT, progress -> progress.getService().getRunningTasks() == 2);
+            WatchEventsRequest ofService = WatchEventsRequest.newBuilder().setAfterIndex(running.getIndex())
+                    .addFilters(Label.newBuilder().setKey("service").setValue(id)).build();
+            Iterator<WatchEventsResponse> followed = mure.control().withDeadlineAfter(LIMIT).watchEvents(ofService);
+            List<Event> events = new ArrayList<>(followed.next().getEventsList());
+
+            RolloutEnd end =
+                    mure.awaitRollout(mure.updateImage(way, "redis:3.0.7"), LIMIT, _ -> leader.process().kill());
+            mure.remove(way);
+
+            assertThat(end).hasToString("update completed").matches(RolloutEnd::completed);
+            assertThatThrownBy(() -> mure.service(way)).hasMessageStartingWith("NOT_FOUND: service " + way);
+            assertThatThrownBy(() -> mure.followService(way, LIMIT, _ -> true)).hasMessageStartingWith("NOT_FOUND");
+            while (events.stream().noneMatch(event -> event.getAction().equals("remove"))) {
+                events.addAll(followed.next().getEventsList());
+            }
+            List<Event> kept = new ArrayList<>();
+            mure.followEvents(ofService.toBuilder().setUntil(events.getLast().getAt()).build(), kept::add);
+            assertThat(events).hasSizeGreaterThan(2).isEqualTo(kept);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ports", "sockets"})
+    void takesAnswersBeyondWhatGrpcTakesByItself(String way) {
+        try (MureClient mure = client(way, SHARED.get().follower())) {
+            ServiceSpec.Builder spec = Specs.service(way, "redis:3.0.6", 0).toBuilder();
+            for (int i = 0; i < 220; i++) {
+                spec.addLabelsBuilder().setKey("label" + i).setValue("x".repeat(4000));
+            }
+            List<String> ids =
+                    IntStream.range(0, 5).mapToObj(i -> mure.create(spec.setName("large" + i).build())).toList();
+
+            assertThat(mure.services().stream().mapToInt(ServiceView::getSerializedSize).sum()).isGreaterThan(4 << 20);
+            ids.forEach(mure::remove);
+        }
+    }
+}

@@ -31,6 +31,7 @@
     <module>common/trust</module>
     <module>manager</module>
     <module>agent</module>
+    <module>lab</module>
     <module>cli</module>
     <module>integration-tests</module>
   </modules>
@@ -139,6 +140,11 @@
       <dependency>
         <groupId>dev.mure</groupId>
         <artifactId>mure-features</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.mure</groupId>
+        <artifactId>mure-lab</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

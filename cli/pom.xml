@@ -52,6 +52,10 @@
       <groupId>dev.mure</groupId>
       <artifactId>mure-compose</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-lab</artifactId>
+    </dependency>
     <!-- Last, for its cryptography is a large jar, and a JVM opens those on its class path in their order as far as it must. -->
     <dependency>
       <groupId>dev.mure</groupId>

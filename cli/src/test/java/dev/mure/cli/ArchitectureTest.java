@@ -21,6 +21,7 @@ class ArchitectureTest {
                 .resideInAnyPackage("dev.mure.cli..", "dev.mure.backup", "dev.mure.docker", "dev.mure.features",
                         "dev.mure.compose", "dev.mure.node",
                         "dev.mure.node.registry", "dev.mure.node.template", "dev.mure.v1",
+                        "dev.mure.lab..",
                         "com.google.protobuf",
                         "com.google.gson.stream",
                         "picocli",
@@ -32,6 +33,12 @@ class ArchitectureTest {
     void loadsYamlOnlyForStacks() {
         noClasses().that().resideOutsideOfPackage("dev.mure.cli.command.stack").should().dependOnClassesThat()
                 .resideInAPackage("dev.mure.compose").check(CLASSES);
+    }
+
+    @Test
+    void loadsTheLabOnlyToRunOne() {
+        noClasses().that().resideOutsideOfPackages("..command.demo", "..command.lab..").should().dependOnClassesThat()
+                .resideInAPackage("dev.mure.lab..").check(CLASSES);
     }
 
     @Test

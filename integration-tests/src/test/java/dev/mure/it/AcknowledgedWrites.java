@@ -2,8 +2,8 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.control.ControlClient;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.control.ControlClient;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;

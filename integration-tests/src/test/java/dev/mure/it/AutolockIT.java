@@ -3,12 +3,13 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
+import dev.mure.it.cluster.Commands;
 import dev.mure.it.docker.DockerEngine;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -159,7 +160,7 @@ class AutolockIT {
     }
 
     private static void awaitLocked(LocalCluster cluster, ManagerNode manager) {
-        MureCli.awaiting(manager.name() + " says that it is locked").untilAsserted(() -> {
+        Commands.awaiting(manager.name() + " says that it is locked").untilAsserted(() -> {
             CliResult refused = cluster.cli(manager.host()).run("node", "ls");
             assertThat(refused.exitCode()).as("%s", refused).isNotZero();
             assertThat(refused.err()).isEqualTo("mure: " + LOCKED + "\n");

@@ -2,11 +2,11 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureProcess;
-import dev.mure.it.http.HttpAnswer;
-import dev.mure.it.http.HttpBody;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.http.HttpAnswer;
+import dev.mure.lab.http.HttpBody;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.TaskView;
 import java.io.IOException;

@@ -3,15 +3,16 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.MureProcess;
-import dev.mure.it.cluster.SystemCommand;
+import dev.mure.it.cluster.Commands;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineContainer;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.SystemCommand;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskView;
@@ -111,7 +112,7 @@ class DatabaseIT {
         assertThat(mure.run("volume", "rm", "dbdata-1").err()).contains("volume dbdata-1 is in use by service db");
         mure.run("service", "rm", "db").succeeded();
         mure.run("volume", "rm", "dbdata-1").succeeded();
-        MureCli.awaiting("the volume is gone").untilAsserted(() -> {
+        Commands.awaiting("the volume is gone").untilAsserted(() -> {
             assertThat(mure.run("volume", "ls", "-q").succeeded()).isEmpty();
             assertThat(volume(engine)).doesNotExist();
         });
@@ -133,7 +134,7 @@ class DatabaseIT {
     private void waitsForItsNode(String home) {
         List<ContainerStatus> before = containers();
         cluster.agent(home).kill();
-        MureCli.awaiting("it waits and says why").untilAsserted(
+        Commands.awaiting("it waits and says why").untilAsserted(
                 () -> assertThat(mure.run("service", "ps", "--no-trunc", "--format", "{{.Error}}", "db").succeeded())
                         .containsPattern("its data \\(dbdata-1\\) is on " + home
                                 + ", down since [^;]*; 'mure volume release dbdata-1' lets it start empty elsewhere"));

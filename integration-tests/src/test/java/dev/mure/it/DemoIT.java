@@ -3,11 +3,11 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.RunningCli;
-import dev.mure.it.cluster.SystemProcess;
-import dev.mure.it.cluster.TestFolder;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
+import dev.mure.lab.SystemProcess;
+import dev.mure.lab.TestFolder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,11 +3,11 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
 import dev.mure.it.docker.DockerEngine;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;

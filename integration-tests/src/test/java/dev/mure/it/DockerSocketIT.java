@@ -3,12 +3,12 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.MureProcess;
 import dev.mure.it.docker.DockerEngine;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.MureProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

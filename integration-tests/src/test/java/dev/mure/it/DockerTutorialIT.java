@@ -3,12 +3,12 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureCli;
 import dev.mure.it.docker.EngineContainer;
 import dev.mure.it.golden.DockerTable;
 import dev.mure.it.golden.GoldenText;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskView;

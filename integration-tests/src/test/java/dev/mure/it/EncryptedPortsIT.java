@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.it.cluster.ManagerNode;
+import dev.mure.lab.ManagerNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

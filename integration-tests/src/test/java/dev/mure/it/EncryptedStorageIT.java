@@ -3,10 +3,10 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
+import dev.mure.it.cluster.Commands;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ServiceSpec;
 import java.io.IOException;
@@ -59,7 +59,7 @@ class EncryptedStorageIT {
         ManagerNode replaced = cluster.follower();
         replaced.process().kill();
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
-        MureCli.awaiting("the others miss it").untilAsserted(
+        Commands.awaiting("the others miss it").untilAsserted(
                 () -> cluster.cli().run("node", "rm", "--force", replaced.name()).succeeded());
         cluster.forget(replaced);
         ManagerNode fresh = cluster.addManager("--join", cluster.awaitLeader().address());

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.ProcessSignals;
 import dev.mure.it.docker.DockerEngine.Trait;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.ProcessSignals;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskView;
 import java.util.ArrayList;

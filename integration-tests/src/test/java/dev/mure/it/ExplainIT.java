@@ -2,10 +2,11 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
+import dev.mure.it.cluster.Commands;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
@@ -35,7 +36,7 @@ class ExplainIT {
     }
 
     private void explained(String subject, String... words) {
-        MureCli.awaiting(subject)
+        Commands.awaiting(subject)
                 .untilAsserted(() -> assertThat(mure.run("explain", subject).succeeded()).contains(words));
     }
 
@@ -87,7 +88,7 @@ class ExplainIT {
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
         others.forEach(other -> other.process().kill());
         MureCli left = cluster.cli(survivor.host());
-        MureCli.awaiting("the survivor knows")
+        Commands.awaiting("the survivor knows")
                 .untilAsserted(() -> assertThat(left.run("explain").succeeded())
                         .startsWith("cluster: 2 of 3 managers are unreachable: ")
                         .contains("next step: start the missing managers again"));

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.MureProcess;
 import dev.mure.it.cluster.NamespaceNetwork;
-import dev.mure.it.cluster.TestFolder;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.TestFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.Distribution;
-import dev.mure.it.cluster.TestFolder;
+import dev.mure.lab.Distribution;
+import dev.mure.lab.TestFolder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

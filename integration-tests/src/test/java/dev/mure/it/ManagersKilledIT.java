@@ -3,8 +3,8 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;

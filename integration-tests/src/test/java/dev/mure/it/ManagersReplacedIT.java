@@ -3,11 +3,11 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
+import dev.mure.it.cluster.Commands;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
 import dev.mure.v1.NodeView;
 import java.time.Duration;
 import java.util.Map;
@@ -36,7 +36,7 @@ class ManagersReplacedIT {
         String there = cluster.follower().address();
         dead.process().kill();
 
-        MureCli.awaiting("the others miss it").untilAsserted(
+        Commands.awaiting("the others miss it").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", dead.name()).succeeded())
                         .isEqualTo(dead.name() + "\n"));
         cluster.forget(dead);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.client.MureClient;
 import dev.mure.client.RolloutEnd;
-import dev.mure.it.cluster.ManagerNode;
+import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceProgress;

@@ -2,8 +2,9 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureCli;
+import dev.mure.it.cluster.Commands;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
 import dev.mure.v1.Task;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -47,7 +48,7 @@ class NextStepIT {
 
     private void advised(Trouble trouble) {
         String format = "{{.Cause}}|{{.Command}}";
-        MureCli.awaiting(trouble.cause()).untilAsserted(
+        Commands.awaiting(trouble.cause()).untilAsserted(
                 () -> assertThat(mure.run("explain", "--format", format, trouble.subject()).succeeded().lines())
                         .anyMatch(line -> line.startsWith(trouble.cause() + '|')));
         String command = mure.run("explain", "--format", format, trouble.subject()).succeeded().lines()
@@ -68,7 +69,7 @@ class NextStepIT {
     }
 
     private void allIsWell() {
-        MureCli.awaiting("nothing is wrong any more")
+        Commands.awaiting("nothing is wrong any more")
                 .untilAsserted(() -> assertThat(mure.run("explain").succeeded()).isEqualTo("all is as wanted\n"));
         typed("mure service rm $(mure service ls -q)");
     }
@@ -109,7 +110,7 @@ class NextStepIT {
         List<String> names = List.of("canary", "stage", "broken", "turned");
         names.forEach(name -> typed(QUICK + "--name " + name + " --replicas 2 redis:3.0.6"));
         names.forEach(name -> new ObservedService(cluster, name).awaitRunning(1, 2));
-        MureCli.awaiting("all are stable").until(() -> names.stream()
+        Commands.awaiting("all are stable").until(() -> names.stream()
                 .allMatch(name -> mure.run("service", "history", name).succeeded().contains("stable")));
         typed(UPDATE + "--update-canary 1 --image redis:3.0.7 canary",
                 UPDATE + "--update-pause-after 1 --image redis:3.0.7 stage",

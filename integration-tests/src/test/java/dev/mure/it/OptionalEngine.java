@@ -1,7 +1,7 @@
 package dev.mure.it;
 
-import dev.mure.it.cluster.AgentRuntime;
 import dev.mure.it.docker.DockerEngine;
+import dev.mure.lab.AgentRuntime;
 import java.util.Optional;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;

@@ -2,10 +2,11 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
+import dev.mure.it.cluster.Commands;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -42,7 +43,7 @@ class QuorumLostIT {
             }
         });
         MureCli cli = cluster.cli(survivor.host());
-        MureCli.awaiting("the survivor knows").untilAsserted(
+        Commands.awaiting("the survivor knows").untilAsserted(
                 () -> assertThat(cli.run("service", "ls").err()).contains("2 of 3 managers are unreachable"));
 
         for (List<String> command : List.of(List.of("service", "ls"), List.of("service", "rm", service),

@@ -3,12 +3,13 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.RunningCli;
+import dev.mure.it.cluster.Commands;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
@@ -54,7 +55,7 @@ class RolloutControlIT {
     void createTheService() {
         mure.run("service", "create", "--name", "web", "--replicas", "" + REPLICAS, "--update-monitor", "1s",
                 "--rollback-monitor", "1s", "--restart-delay", "1s", OLD).succeeded();
-        MureCli.awaiting("revision 1 is stable")
+        Commands.awaiting("revision 1 is stable")
                 .until(() -> mure.run("service", "history", "web").succeeded().contains("stable"));
     }
 

@@ -3,13 +3,13 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.MureProcess;
-import dev.mure.it.cluster.RunningCli;
+import dev.mure.it.cluster.Commands;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.RunningCli;
 import java.util.Map;
 import java.util.SortedSet;
 import org.junit.jupiter.api.Tag;
@@ -74,7 +74,7 @@ class RootRotationIT {
     }
 
     private static void awaitWords(LocalCluster cluster, String words) {
-        MureCli.awaiting(words)
+        Commands.awaiting(words)
                 .until(() -> cluster.cli().run("swarm", "ca").err().contains(words));
     }
 }

@@ -2,10 +2,10 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.MureCli;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineContainer;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.MureCli;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

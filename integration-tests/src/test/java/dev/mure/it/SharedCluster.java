@@ -1,9 +1,10 @@
 package dev.mure.it;
 
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.Network;
+import dev.mure.it.cluster.TestImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.Network;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -95,6 +96,7 @@ public final class SharedCluster
     public void beforeAll(ExtensionContext context) {
         LocalCluster left = handedOn ? left(context).clusters.poll() : null;
         cluster = left == null ? LocalCluster.start(shape, runtime.get(), network.get()) : left;
+        TestImages.addTo(cluster);
     }
 
     @Override

@@ -3,12 +3,12 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.RunningCli;
 import dev.mure.it.golden.DockerTable;
 import dev.mure.it.golden.GoldenText;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
 import dev.mure.v1.Task;
 import java.time.Duration;
 import java.util.List;

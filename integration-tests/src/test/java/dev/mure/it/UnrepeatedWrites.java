@@ -2,10 +2,10 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.control.ControlClient;
-import dev.mure.it.control.ControlException;
-import dev.mure.it.control.ManagerDoor;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.control.ControlClient;
+import dev.mure.lab.control.ControlException;
+import dev.mure.lab.control.ManagerDoor;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import java.io.IOException;

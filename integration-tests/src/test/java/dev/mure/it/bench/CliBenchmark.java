@@ -3,10 +3,10 @@ package dev.mure.it.bench;
 import com.google.gson.JsonObject;
 import dev.mure.it.Options;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
 import java.util.List;
 
 /** {@code mure service ls} against a running cluster: the whole process, from its start to its end. */

@@ -2,11 +2,11 @@ package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.mure.it.cluster.FreePorts;
-import dev.mure.it.cluster.TestFolder;
-import dev.mure.it.http.HttpAnswer;
-import dev.mure.it.http.HttpBody;
-import dev.mure.it.http.KeptConnection;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.TestFolder;
+import dev.mure.lab.http.HttpAnswer;
+import dev.mure.lab.http.HttpBody;
+import dev.mure.lab.http.KeptConnection;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

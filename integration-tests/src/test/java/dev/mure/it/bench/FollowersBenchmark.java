@@ -5,12 +5,13 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import dev.mure.it.Options;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
 import dev.mure.it.cluster.ProcessMemory;
-import dev.mure.it.http.HttpExchange;
+import dev.mure.it.cluster.TestImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.http.HttpExchange;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.ReadLogsRequest;
 import java.io.IOException;
@@ -41,6 +42,7 @@ final class FollowersBenchmark implements Benchmark {
         json.addProperty("measured", "memory for followers of `service logs`, half of which read nothing, in MB");
         json.addProperty("followers", count);
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
+            TestImages.addTo(cluster);
             ManagerNode manager = cluster.awaitLeader();
             cluster.control().create(Specs.service("talk", "talking:1", 1));
             List<HttpExchange> followers = new ArrayList<>();

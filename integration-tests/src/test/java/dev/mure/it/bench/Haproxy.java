@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
-import dev.mure.it.cluster.FreePorts;
-import dev.mure.it.cluster.SystemCommand;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.SystemCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

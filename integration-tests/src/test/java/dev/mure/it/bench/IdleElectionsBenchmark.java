@@ -2,11 +2,11 @@ package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.Options;
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
 import dev.mure.it.cluster.Figures;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,11 +5,12 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import dev.mure.it.Options;
 import dev.mure.it.bench.HttpLoad.Kind;
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.FreePorts;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureCli;
+import dev.mure.it.cluster.TestImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -48,6 +49,7 @@ final class IngressBenchmark implements Benchmark {
         Target far = Target.ofNew("far");
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes());
                 Haproxy haproxy = Haproxy.prepare()) {
+            TestImages.addTo(cluster);
             Map<Place, List<Map<String, Integer>>> ways = new EnumMap<>(Place.class);
             ways.put(Place.SAME_NODE, near.ways(haproxy::toTask));
             ways.put(Place.OTHER_NODE, far.ways(haproxy::toOther));

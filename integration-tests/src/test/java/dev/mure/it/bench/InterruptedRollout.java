@@ -1,8 +1,8 @@
 package dev.mure.it.bench;
 
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Task;

@@ -1,12 +1,12 @@
 package dev.mure.it.bench;
 
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.http.HttpAnswer;
-import dev.mure.it.http.HttpBody;
-import dev.mure.it.http.KeptConnection;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.http.HttpAnswer;
+import dev.mure.lab.http.HttpBody;
+import dev.mure.lab.http.KeptConnection;
 import dev.mure.v1.Label;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.UpdateNodeRequest;

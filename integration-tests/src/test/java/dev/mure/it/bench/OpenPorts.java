@@ -1,6 +1,6 @@
 package dev.mure.it.bench;
 
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.Network;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -2,15 +2,16 @@ package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.Options;
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
 import dev.mure.it.cluster.NamespaceNetwork;
-import dev.mure.it.cluster.Network;
+import dev.mure.it.cluster.TestImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.it.traffic.ServiceLife;
 import dev.mure.it.traffic.ServiceLife.Program;
 import dev.mure.it.traffic.Visits;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.Network;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -39,6 +40,7 @@ final class RequestsBenchmark implements Benchmark {
         AgentRuntime runtime = containers ? hosts.runtime() : new AgentRuntime.Processes();
         Network network = containers ? hosts.network() : NamespaceNetwork.create();
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 3), runtime, network)) {
+            TestImages.addTo(cluster);
             ServiceLife service = new ServiceLife(cluster, containers ? Program.CONTAINER : Program.PROCESS);
             service.begin();
             long begun = System.nanoTime();

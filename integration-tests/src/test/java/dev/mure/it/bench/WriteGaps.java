@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.ManagerNode;
+import dev.mure.lab.ManagerNode;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.RequestId;

@@ -1,5 +1,6 @@
 package dev.mure.it.cluster;
 
+import dev.mure.lab.SystemCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

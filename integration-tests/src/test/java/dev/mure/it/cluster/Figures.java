@@ -1,6 +1,7 @@
 package dev.mure.it.cluster;
 
-import dev.mure.it.http.HttpBody;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.http.HttpBody;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package dev.mure.it.cluster;
 
+import dev.mure.lab.TestFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,5 +1,7 @@
 package dev.mure.it.cluster;
 
+import dev.mure.lab.Network;
+import dev.mure.lab.SystemCommand;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-/** Starts the distribution as real processes, hurts them, and clears up. Uses {@code control}. */
+/** What only our own tests add to a cluster of the lab: hosts with a kernel network of their own, more images, an older build. */
 @NullMarked
 package dev.mure.it.cluster;
 

@@ -2,8 +2,8 @@ package dev.mure.it.docker;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.FreePorts;
-import dev.mure.it.cluster.TestFolder;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.TestFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

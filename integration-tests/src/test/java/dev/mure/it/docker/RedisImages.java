@@ -1,7 +1,7 @@
 package dev.mure.it.docker;
 
 import com.google.protobuf.ByteString;
-import dev.mure.it.cluster.TestFolder;
+import dev.mure.lab.TestFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

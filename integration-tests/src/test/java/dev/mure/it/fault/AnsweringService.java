@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.Network;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.ServiceSpec;
 import java.io.IOException;

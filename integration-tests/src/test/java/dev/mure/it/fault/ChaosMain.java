@@ -1,11 +1,12 @@
 package dev.mure.it.fault;
 
 import dev.mure.it.Options;
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.LocalCluster;
 import dev.mure.it.cluster.NamespaceNetwork;
-import dev.mure.it.cluster.Network;
+import dev.mure.it.cluster.TestImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.Network;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -64,6 +65,7 @@ public final class ChaosMain {
         Random random = new Random(seed);
         Map<Fault, Tally> tallies = new EnumMap<>(Fault.class);
         try (LocalCluster cluster = LocalCluster.start(shape(there), new AgentRuntime.Processes(), network)) {
+            TestImages.addTo(cluster);
             FaultRounds rounds = new FaultRounds(cluster, network);
             for (long end = System.nanoTime() + time.toNanos(); System.nanoTime() < end;) {
                 Fault fault = faults.get(random.nextInt(faults.size()));

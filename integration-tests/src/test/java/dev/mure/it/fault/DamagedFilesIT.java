@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.ClusterShape;
 import dev.mure.it.cluster.FolderCopy;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.control.ControlException;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.control.ControlException;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
 import java.io.IOException;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.ClusterShape.Equipment;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.ClusterShape.Equipment;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.Network;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;

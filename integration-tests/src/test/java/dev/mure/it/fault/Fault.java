@@ -1,9 +1,9 @@
 package dev.mure.it.fault;
 
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureProcess;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.Network;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

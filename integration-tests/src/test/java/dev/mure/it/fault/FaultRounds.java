@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.Network;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;

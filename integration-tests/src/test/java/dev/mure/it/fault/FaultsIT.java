@@ -1,7 +1,7 @@
 package dev.mure.it.fault;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.Network;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -2,9 +2,9 @@ package dev.mure.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.SmallDisk;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.SmallDisk;
 
 /** A manager whose disk runs full while it is written to, and is emptied. */
 record FullDisk(LocalCluster cluster, ManagerNode manager, SmallDisk disk) {

@@ -3,10 +3,10 @@ package dev.mure.it.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.TestFolder;
+import dev.mure.it.cluster.Commands;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.TestFolder;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import java.io.IOException;
@@ -30,7 +30,7 @@ final class LostManager {
         again.process().start();
         await("the new manager is in").atMost(LocalCluster.SETTLE_LIMIT).until(
                 () -> node(cluster, again).filter(node -> !node.getId().equals(before.getId())).isPresent());
-        MureCli.awaiting("the old one is removed").untilAsserted(
+        Commands.awaiting("the old one is removed").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", before.getId()).succeeded())
                         .isEqualTo(before.getId() + "\n"));
         return again;

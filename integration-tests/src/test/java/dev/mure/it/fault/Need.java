@@ -1,8 +1,8 @@
 package dev.mure.it.fault;
 
 import dev.mure.it.cluster.NamespaceNetwork;
-import dev.mure.it.cluster.SmallDisk;
-import dev.mure.it.cluster.SteppedClock;
+import dev.mure.lab.SmallDisk;
+import dev.mure.lab.SteppedClock;
 import java.util.EnumSet;
 import java.util.Set;
 
@@ -14,7 +14,7 @@ public enum Need {
     THROTTLE("links that can be slowed down, which need a kernel with the scheduler tbf"),
     DELAY("packets that can be delayed, which need iptables and a C compiler"),
     DISKS("small disks, which need root and tmpfs"),
-    CLOCKS("clocks that can be set, which need a C compiler");
+    CLOCKS("clocks that can be set, which need amd64 or aarch64 and a /tmp without noexec");
 
     private final String text;
 

@@ -3,9 +3,9 @@ package dev.mure.it.fault;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ClusterShape;
 import dev.mure.it.cluster.NamespaceNetwork;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Network;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Order;

@@ -3,12 +3,12 @@ package dev.mure.it.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.control.ControlClient;
-import dev.mure.it.control.ControlException;
 import dev.mure.it.history.Linearizability;
 import dev.mure.it.history.Operation;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.control.ControlClient;
+import dev.mure.lab.control.ControlException;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
 import java.util.ArrayList;

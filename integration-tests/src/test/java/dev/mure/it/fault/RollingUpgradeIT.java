@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.CliResult;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.Distribution;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureProcess;
-import dev.mure.it.cluster.Network;
 import dev.mure.it.cluster.PreviousBuild;
+import dev.mure.it.cluster.TestImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Distribution;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.Network;
 import dev.mure.v1.ServiceSpec;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,6 +38,7 @@ class RollingUpgradeIT {
         Network network = new Network.Loopback();
         try (LocalCluster cluster =
                 LocalCluster.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network, before)) {
+            TestImages.addTo(cluster);
             try {
                 FaultRounds rounds = new FaultRounds(cluster, network);
                 assertThat(createWithInit(cluster, now).err()).contains("init: needs a newer version on m");

@@ -3,8 +3,8 @@ package dev.mure.it.fault;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
 import java.io.IOException;

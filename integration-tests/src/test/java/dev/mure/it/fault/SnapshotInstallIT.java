@@ -1,8 +1,8 @@
 package dev.mure.it.fault;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Network;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;

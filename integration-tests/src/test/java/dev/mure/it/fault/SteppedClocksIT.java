@@ -3,9 +3,9 @@ package dev.mure.it.fault;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.ClusterShape.Equipment;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.ClusterShape.Equipment;
+import dev.mure.lab.Network;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;

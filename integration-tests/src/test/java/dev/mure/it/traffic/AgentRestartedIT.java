@@ -3,11 +3,12 @@ package dev.mure.it.traffic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.AgentRuntime;
-import dev.mure.it.cluster.ClusterShape;
-import dev.mure.it.cluster.FreePorts;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.MureProcess;
+import dev.mure.it.cluster.TestImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -30,6 +31,7 @@ class AgentRestartedIT {
     @Test
     void connectionsToPublishedPortsGoOn() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
+            TestImages.addTo(cluster);
             cluster.agent("a1").terminate();
             MureProcess agent = cluster.asService(cluster.agent("a1"));
             agent.start();

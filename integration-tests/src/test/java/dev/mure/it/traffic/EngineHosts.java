@@ -2,10 +2,10 @@ package dev.mure.it.traffic;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mure.it.cluster.AgentRuntime;
 import dev.mure.it.cluster.NamespaceNetwork;
-import dev.mure.it.cluster.Network;
 import dev.mure.it.docker.DockerEngine;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.Network;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

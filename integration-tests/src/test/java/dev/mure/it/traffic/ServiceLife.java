@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.ManagerNode;
-import dev.mure.it.cluster.MureCli;
-import dev.mure.it.cluster.MureProcess;
-import dev.mure.it.cluster.RunningCli;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.RunningCli;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.Session;

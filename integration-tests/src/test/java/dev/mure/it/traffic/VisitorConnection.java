@@ -1,7 +1,7 @@
 package dev.mure.it.traffic;
 
-import dev.mure.it.cluster.LocalCluster;
-import dev.mure.it.cluster.Network;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.Network;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;

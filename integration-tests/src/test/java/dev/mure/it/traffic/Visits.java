@@ -1,7 +1,7 @@
 package dev.mure.it.traffic;
 
-import dev.mure.it.cluster.Network;
 import dev.mure.it.traffic.VisitorProgram.Question;
+import dev.mure.lab.Network;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

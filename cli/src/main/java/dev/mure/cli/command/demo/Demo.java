@@ -5,18 +5,27 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.Program;
 import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.Environment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Interrupts;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterFolder;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.ClusterShape.Equipment;
+import dev.mure.lab.Distribution;
+import dev.mure.lab.LabFailure;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.Network;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure demo}: makes a cluster on this machine, tells its story, and leaves nothing behind. */
 public final class Demo implements Command {
-    /** A JVM that makes an AOT cache puts it together when it ends. */
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final List<String> NODES = List.of("node1", "node2", "node3");
 
     private final Program program;
 
@@ -42,46 +51,51 @@ public final class Demo implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         invocation.flags().noArguments();
-        String launcher = System.getProperty("mure.launcher");
-        if (launcher == null) {
-            throw new CommandFailure(ExitCode.FAILURE,
-                    "the demo starts managers and agents: start it with the launcher bin/mure");
-        }
+        Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandFailure(ExitCode.FAILURE,
+                "the demo starts managers and agents: start it with the launcher bin/mure"));
         try {
-            Path folder = Files.createTempDirectory("mure-demo-");
-            DemoCluster cluster = new DemoCluster(Path.of(launcher), folder, invocation.environment().time());
-            try (Interrupts.Registration _ = invocation.environment().interrupts().before(() -> cleanUp(cluster))) {
-                return run(invocation, cluster, folder);
+            ClusterFolder folder = ClusterFolder.create("mure-demo-");
+            try (Interrupts.Registration _ = invocation.environment().interrupts().before(folder::close)) {
+                show(invocation, distribution, folder);
+                return ExitCode.OK;
             }
-        } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, "the demo can't start: " + e.getMessage());
+        } catch (LabFailure e) {
+            throw new CommandFailure(ExitCode.FAILURE, LabFailure.line(e));
         }
     }
 
-    private ExitCode run(Invocation invocation, DemoCluster cluster, Path folder) throws IOException {
-        boolean done = false;
+    private void show(Invocation invocation, Distribution distribution, ClusterFolder folder) {
         try {
-            Story story = new Story(program, invocation.environment(), cluster, folder);
+            LocalCluster cluster = start(invocation.environment(), distribution, folder);
+            Story story = new Story(program, invocation.environment(), cluster);
             story.tell(invocation.flags().isSet("--quick"));
             if (invocation.flags().isSet("--keep")) {
                 story.sayHowToGoOn();
+                folder.leaveRunning();
             } else {
                 story.end();
-                cluster.stop(PATIENCE);
-                cluster.removeFolder();
+                cluster.terminate();
+                cluster.close();
             }
-            done = true;
-            return ExitCode.OK;
+        } catch (IOException | UncheckedIOException | AssertionError e) {
+            throw folder.isClosed()
+                    ? new CommandFailure(ExitCode.INTERRUPTED, "interrupted")
+                    : new CommandFailure(ExitCode.FAILURE, LabFailure.line(e) + "; see the logs in " + folder.path());
         } finally {
-            if (!done) {
-                // The folder stays: its logs say why.
-                cluster.kill();
-            }
+            // Unless all went well: its logs say why not.
+            folder.leaveFiles();
         }
     }
 
-    private static void cleanUp(DemoCluster cluster) {
-        cluster.kill();
-        cluster.removeFolder();
+    private static LocalCluster start(Environment environment, Distribution distribution, ClusterFolder folder) {
+        environment.out().append("\nThree managers and three agents are started, each a process of its own, in "
+                + folder.path() + ".\n").flush();
+        long begin = environment.time().nanoTime();
+        LocalCluster cluster = LocalCluster.start(new ClusterShape(NODES, NODES, List.of(), Set.of(Equipment.SESSION)),
+                new AgentRuntime.Processes(), new Network.Loopback(), distribution, folder);
+        Duration took = Duration.ofNanos(environment.time().nanoTime() - begin);
+        environment.out()
+                .append("They are ready after " + took.toSeconds() + "." + took.toMillisPart() / 100 + " seconds.\n");
+        return cluster;
     }
 }

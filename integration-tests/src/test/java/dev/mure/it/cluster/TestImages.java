@@ -1,0 +1,105 @@
+package dev.mure.it.cluster;
+
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ProcessImages;
+
+/**
+ * More images for the process runtime, most of which need Perl. By name:
+ * <ul>
+ * <li>{@code counting:1}: writes 1, 2, 3 … until it is told to stop;
+ * <li>{@code talking:1}: writes 300 KB a second;
+ * <li>{@code shouting:1}: answers on port {@code PORT} with what it hears, in capitals, once it has heard all;
+ * <li>{@code serving:1}, {@code serving:2}: answer HTTP on port {@code PORT}, {@code /long} after a second, and end what they have begun before
+ * they stop;
+ * <li>{@code abrupt:1}: the same, but ends nothing before it stops;
+ * <li>{@code fast:1}: answers HTTP on port {@code PORT_80} as fast as haproxy can, and on {@code PORT_81} without an end;
+ * <li>{@code echoing:1}: answers each datagram on port {@code PORT} with the same in capitals.
+ * </ul>
+ */
+public final class TestImages {
+
+    private static final String COUNTING =
+            "exec 2>/dev/null; i=0; while true; do i=$((i+1)); echo $i; sleep 0.02; done";
+
+    private static final String TALKING = """
+            exec perl -e '$| = 1; while (1) { print "x" x 99, "\\n" for 1 .. 300; select undef, undef, undef, 0.1 }'
+            """;
+
+    private static final String SHOUTING = """
+            exec perl -MIO::Socket::INET -e '
+                $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1:$ENV{PORT}", Listen => 9, ReuseAddr => 1) or die $!;
+                while ($c = $s->accept) { local $/; $all = <$c>; print $c uc $all; close $c }'
+            """;
+
+    private static final String ECHOING = """
+            exec perl -MIO::Socket::INET -e '
+                $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1:$ENV{PORT}", Proto => "udp") or die $!;
+                while (defined $s->recv($said, 65536)) { $s->send(uc $said) }'
+            """;
+
+    private static final String FAST = """
+            perl -MIO::Socket::INET -e '
+                $SIG{CHLD} = "IGNORE";
+                $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1:$ENV{PORT_81}", Listen => 99, ReuseAddr => 1) or die $!;
+                $block = "x" x (1 << 18);
+                while ($c = $s->accept) {
+                    next if fork;
+                    <$c>;
+                    syswrite $c, "HTTP/1.1 200 OK\r\nContent-Length: 1000000000000\r\n\r\n";
+                    1 while syswrite $c, $block;
+                    exit
+                }' &
+            cat > "$MURE_TASK_DIR/config" <<END
+            defaults
+              mode http
+              timeout client 60s
+              timeout connect 60s
+              timeout server 60s
+            frontend web
+              bind 127.0.0.1:$PORT_80
+              http-request return status 200 content-type text/plain string hello
+            END
+            exec haproxy -db -f "$MURE_TASK_DIR/config"
+            """;
+
+    private static final String SERVING = """
+            exec perl -MIO::Socket::INET -MIO::Select -MErrno -MTime::HiRes=time,sleep -e '
+                $s = IO::Socket::INET->new(LocalAddr => "127.0.0.1:$ENV{PORT}", Listen => 99, ReuseAddr => 1) or die $!;
+                $s->blocking(0);
+                $calls = IO::Select->new($s);
+                $SIG{TERM} = sub { $end = 1; kill TERM => @workers };
+                for (1 .. 16) {
+                    if ($worker = fork) { push @workers, $worker; next }
+                    @workers = ();
+                    until ($end) {
+                        $calls->can_read(1) or next;
+                        $c = $s->accept or next;
+                        $c->blocking(1);
+                        $wanted = <$c>;
+                        while (<$c>) { last if /^\\r?$/ }
+                        $until = time + ($wanted =~ /long/ ? 1 : 0);
+                        sleep $left while ($left = $until - time) > 0;
+                        print $c "HTTP/1.1 200 OK\\r\\nConnection: close\\r\\n\\r\\n$ENV{MURE_TASK_SLOT}\\n";
+                        close $c
+                    }
+                    exit
+                }
+                1 while wait > 0 || $!{EINTR}'
+            """;
+
+    private static final String ABRUPT = SERVING.replace("@workers = ()", "$SIG{TERM} = \"DEFAULT\"");
+
+    private TestImages() {}
+
+    public static void addTo(LocalCluster cluster) {
+        ProcessImages images = cluster.images();
+        images.add("counting:1", COUNTING);
+        images.add("talking:1", TALKING);
+        images.add("shouting:1", SHOUTING);
+        images.add("echoing:1", ECHOING);
+        images.add("fast:1", FAST);
+        images.add("serving:1", SERVING);
+        images.add("serving:2", SERVING);
+        images.add("abrupt:1", ABRUPT);
+    }
+}

@@ -1,0 +1,45 @@
+package dev.mure.lab;
+
+import dev.mure.lab.control.ControlClient;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.NodeView;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Whether a cluster has just the managers and agents that it should have, and all of them are well. */
+final class Completeness {
+
+    private Completeness() {}
+
+    /** The first thing that is still to be waited for. */
+    static Optional<String> missing(ControlClient control, List<ManagerNode> managers, Collection<String> agents) {
+        try {
+            List<NodeView> nodes = control.nodes();
+            return differing("reachable managers", managers.stream().map(ManagerNode::name),
+                    nodes.stream().filter(node -> node.getNode().hasManager() && node.getReachable()))
+                    .or(() -> differing("ready agents", agents.stream(), nodes.stream().filter(Completeness::isReady)))
+                    .or(() -> lagging(managers, control.cluster().getIndex()));
+        } catch (AssertionError e) {
+            return Optional.of("an answer to " + e.getMessage());
+        }
+    }
+
+    private static boolean isReady(NodeView node) {
+        return node.getNode().hasSession() && node.getNode().getState() == NodeState.NODE_STATE_READY;
+    }
+
+    private static Optional<String> differing(String what, Stream<String> names, Stream<NodeView> nodes) {
+        List<String> wanted = names.sorted().toList();
+        List<String> found = nodes.map(node -> node.getNode().getName()).sorted().toList();
+        return found.equals(wanted)
+                ? Optional.empty()
+                : Optional.of("the " + what + " to be " + wanted + ", not " + found);
+    }
+
+    private static Optional<String> lagging(List<ManagerNode> managers, long index) {
+        return managers.stream().filter(manager -> manager.control().staleCluster().getIndex() < index).findFirst()
+                .map(manager -> manager.name() + " to apply index " + index);
+    }
+}

@@ -1,0 +1,83 @@
+package dev.mure.lab;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The built distribution. Where it is: system property {@code mure.dist}, else the folder that the module cli lays out.
+ *
+ * @param launcher
+ *            {@code bin/mure}
+ * @param environment
+ *            that every process of it gets
+ */
+public record Distribution(Path launcher, Map<String, String> environment) {
+
+    private static final long TRAINING_LIMIT_SECONDS = 600;
+
+    /** The distribution of this build, its AOT caches made. */
+    public static Distribution ofThisBuild() {
+        return Prepared.DISTRIBUTION;
+    }
+
+    /** That of the command line which this JVM is, with or without caches; empty unless {@code bin/mure} started it. */
+    public static Optional<Distribution> ofThisProcess() {
+        return Optional.ofNullable(System.getProperty("mure.launcher"))
+                .map(launcher -> new Distribution(Path.of(launcher), Map.of()));
+    }
+
+    /** Once per JVM, since it takes seconds. */
+    private static final class Prepared {
+        static final Distribution DISTRIBUTION = prepare();
+
+        private static Distribution prepare() {
+            Path folder = Path.of(System.getProperty("mure.dist", "../cli/target/mure")).toAbsolutePath().normalize();
+            return in(folder, Map.of());
+        }
+    }
+
+    /** The one in a folder, its AOT caches made. */
+    public static Distribution in(Path folder, Map<String, String> environment) {
+        Path launcher = folder.resolve("bin/mure");
+        if (!Files.isExecutable(launcher)) {
+            throw new LabFailure(launcher + " is missing: build the distribution with `mvn package`");
+        }
+        Distribution distribution = new Distribution(launcher, environment);
+        distribution.train();
+        return distribution;
+    }
+
+    /** Without caches the machine would be so busy with starts that other tests fail, and nobody would see why. */
+    private void train() {
+        Path output = launcher.resolveSibling("aot-cache.log");
+        try {
+            ProcessBuilder builder = new ProcessBuilder(List.of(launcher.toString(), "aot-cache"))
+                    .redirectErrorStream(true)
+                    .redirectOutput(output.toFile());
+            builder.environment().putAll(environment());
+            // As users make them.
+            builder.environment().remove("MURE_JAVA_OPTS");
+            Process process = builder.start();
+            if (!process.waitFor(TRAINING_LIMIT_SECONDS, TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+                throw new LabFailure("mure aot-cache did not end within " + TRAINING_LIMIT_SECONDS + " s");
+            }
+            String said = Files.readString(output);
+            if (said.contains("starts stay slower")) {
+                throw new LabFailure("mure aot-cache made none: " + said);
+            }
+            Files.delete(output);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package dev.mure.lab;
+
+import dev.mure.lab.control.ControlClient;
+import dev.mure.lab.control.ManagerDoor;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** One manager of a cluster. */
+public record ManagerNode(MureProcess process, Path dataDir, String hostAddress, int grpcPort, int raftPort) {
+
+    /** Its name, as the cluster shows it. */
+    public String name() {
+        return process.name();
+    }
+
+    /** SIGKILL; returns when it is dead. */
+    public void kill() {
+        process.kill();
+    }
+
+    /** What others join. */
+    public String address() {
+        return hostAddress + ":" + grpcPort;
+    }
+
+    /** Its HTTP door. */
+    public ManagerDoor door() {
+        return new ManagerDoor(socket());
+    }
+
+    /** Asks this manager only. */
+    public ControlClient control() {
+        return new ControlClient(List.of(door()));
+    }
+
+    /** What the command line takes as {@code --host}. */
+    public String host() {
+        return "unix://" + socket();
+    }
+
+    /** Whether it has come as far in its first start. */
+    boolean listens() {
+        return Files.exists(socket());
+    }
+
+    private Path socket() {
+        return dataDir.resolve("mure.sock");
+    }
+}

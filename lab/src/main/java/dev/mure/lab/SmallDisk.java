@@ -1,0 +1,62 @@
+package dev.mure.lab;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A file system in memory, which a test can fill. Needs root. */
+public final class SmallDisk {
+
+    private static final int BYTES = 128 << 20;
+    private static final int BLOCK = 4096;
+
+    private final Path folder;
+
+    private SmallDisk(Path folder) {
+        this.folder = folder;
+    }
+
+    /** Whether this process may make one. */
+    public static boolean isPossible() {
+        try (ClusterFolder probe = ClusterFolder.create("mure-disk-")) {
+            mount(probe.folder("disk"));
+            return true;
+        } catch (LabFailure | UncheckedIOException e) {
+            return false;
+        }
+    }
+
+    /** What is in that folder from now on lies on it. It goes with the {@link ClusterFolder} in which that is. */
+    static SmallDisk mount(Path folder) {
+        SystemCommand.run(List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + BYTES, "tmpfs", folder.toString()));
+        return new SmallDisk(folder);
+    }
+
+    /** Leaves no room on it. */
+    public void fill() {
+        try (OutputStream out = Files.newOutputStream(ballast())) {
+            byte[] block = new byte[BLOCK];
+            for (int written = 0; written < BYTES; written += BLOCK) {
+                out.write(block);
+            }
+        } catch (IOException e) {
+            // It is full.
+        }
+    }
+
+    /** Makes the room free again. */
+    public void free() {
+        try {
+            Files.deleteIfExists(ballast());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Path ballast() {
+        return folder.resolve("ballast");
+    }
+}

@@ -13,6 +13,7 @@ import dev.mure.cli.command.events.Events;
 import dev.mure.cli.command.explain.Explain;
 import dev.mure.cli.command.file.FileCommands;
 import dev.mure.cli.command.file.Noun;
+import dev.mure.cli.command.lab.LabCommands;
 import dev.mure.cli.command.network.NetworkCommands;
 import dev.mure.cli.command.node.NodeCommands;
 import dev.mure.cli.command.rollout.RolloutCommands;
@@ -45,7 +46,7 @@ final class CommandTree {
                     "explain", "events", "doctor",
                     "manager",
                     "agent",
-                    "demo",
+                    "demo", "lab",
                     "completion",
                     "version",
                     "help");
@@ -140,6 +141,7 @@ final class CommandTree {
             case "network" -> new NetworkCommands();
             case "volume" -> new VolumeCommands();
             case "swarm" -> new SwarmCommands();
+            case "lab" -> new LabCommands(CommandTree::run);
             case "context" -> new ContextCommands();
             default -> null;
         };

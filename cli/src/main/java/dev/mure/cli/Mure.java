@@ -16,6 +16,7 @@ import dev.mure.cli.process.WrongUsage;
 import dev.mure.docker.NearestName;
 import dev.mure.features.MureVersion;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -71,6 +72,13 @@ public final class Mure {
             List<String> withHelp = new ArrayList<>(arguments.subList(1, arguments.size()));
             withHelp.add("--help");
             return run(List.copyOf(withHelp));
+        }
+        if (arguments.size() > 2 && arguments.subList(0, 2).equals(List.of("lab", "--json"))
+                && !arguments.get(2).startsWith("-")) {
+            // Every verb has that flag, and programs like to say it once for all of them.
+            List<String> swapped = new ArrayList<>(arguments);
+            Collections.swap(swapped, 1, 2);
+            return run(List.copyOf(swapped));
         }
         CommandTree tree = CommandTree.forArguments(arguments);
         CommandSpec place = tree.root().getCommandSpec();

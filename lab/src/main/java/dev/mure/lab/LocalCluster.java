@@ -3,6 +3,7 @@ package dev.mure.lab;
 import dev.mure.lab.control.ControlClient;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.NodeView;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -335,6 +336,20 @@ public final class LocalCluster implements AutoCloseable {
     /** The value of {@code MURE_HOST} that names all managers. */
     public String hosts() {
         return managers.values().stream().map(ManagerNode::host).collect(Collectors.joining(","));
+    }
+
+    /** The {@link ManagerNode#endpoint} of each manager. */
+    public List<String> endpoints() {
+        return managers.values().stream().map(ManagerNode::endpoint).toList();
+    }
+
+    /** A file with a client certificate that may do everything. To make it, at the first call, takes a leader. */
+    public Path certificate() {
+        Path file = folder.path().resolve("admin.pem");
+        if (!Files.exists(file)) {
+            cli().run("swarm", "client-certificate", "--role", "admin", "--output", file.toString(), "lab").succeeded();
+        }
+        return file;
     }
 
     /** The command line, told of all managers. */

@@ -24,6 +24,11 @@ public record ManagerNode(MureProcess process, Path dataDir, String hostAddress,
         return hostAddress + ":" + grpcPort;
     }
 
+    /** Its gRPC port for programs of this machine, unless it has a network namespace of its own. */
+    public String endpoint() {
+        return "127.0.0.1:" + grpcPort;
+    }
+
     /** Its HTTP door. */
     public ManagerDoor door() {
         return new ManagerDoor(socket());

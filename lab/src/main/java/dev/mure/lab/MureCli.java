@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Runs the command line client as a user would. */
 public final class MureCli {
@@ -19,11 +20,13 @@ public final class MureCli {
     private final Distribution distribution;
     private final Map<String, String> environment;
     private final String input;
+    private final List<String> wrapper;
 
-    private MureCli(Distribution distribution, Map<String, String> environment, String input) {
+    private MureCli(Distribution distribution, Map<String, String> environment, String input, List<String> wrapper) {
         this.distribution = distribution;
         this.environment = Map.copyOf(environment);
         this.input = input;
+        this.wrapper = List.copyOf(wrapper);
     }
 
     /** A user who knows of no cluster. */
@@ -41,19 +44,25 @@ public final class MureCli {
         Map<String, String> environment = new HashMap<>(distribution.environment());
         environment.put("HOME", home.toString());
         environment.put("MURE_HOST", hosts);
-        return new MureCli(distribution, environment, "");
+        environment.put("MURE_CONTEXT", "");
+        return new MureCli(distribution, environment, "", List.of());
     }
 
     /** The same user with one more environment variable. */
     public MureCli with(String variable, String value) {
         Map<String, String> more = new HashMap<>(environment);
         more.put(variable, value);
-        return new MureCli(distribution, more, input);
+        return new MureCli(distribution, more, input, wrapper);
     }
 
     /** The same user, who pipes that text into the command. */
     public MureCli piping(String text) {
-        return new MureCli(distribution, environment, text);
+        return new MureCli(distribution, environment, text, wrapper);
+    }
+
+    /** The same with words before each command line, such as those that make it another user's. */
+    public MureCli behind(List<String> words) {
+        return new MureCli(distribution, environment, input, words);
     }
 
     /** Runs a command to its end. */
@@ -86,7 +95,7 @@ public final class MureCli {
     }
 
     private RunningCli start(List<String> command, List<String> arguments) {
-        ProcessBuilder builder = new ProcessBuilder(command);
+        ProcessBuilder builder = new ProcessBuilder(Stream.concat(wrapper.stream(), command.stream()).toList());
         if (input.isEmpty()) {
             builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
         }

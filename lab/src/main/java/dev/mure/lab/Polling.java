@@ -18,7 +18,7 @@ public final class Polling {
     }
 
     /** Until a look finds something, which is returned. */
-    static <T> T untilPresent(String what, Duration limit, Supplier<Optional<T>> look) {
+    public static <T> T untilPresent(String what, Duration limit, Supplier<Optional<T>> look) {
         long begun = System.nanoTime();
         Optional<T> found = look.get();
         for (; found.isEmpty(); found = look.get()) {

@@ -24,6 +24,7 @@ public final class BenchMain {
                 Map.entry("rolling-update", new RollingUpdateBenchmark()),
                 Map.entry("failover", new FailoverBenchmark()),
                 Map.entry("cli", new CliBenchmark()),
+                Map.entry("lab", new LabBenchmark()),
                 Map.entry("commit", new CommitBenchmark()),
                 Map.entry("cold-start", new ColdStartBenchmark()),
                 Map.entry("requests", new RequestsBenchmark()),

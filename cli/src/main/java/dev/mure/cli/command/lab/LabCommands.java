@@ -1,0 +1,44 @@
+package dev.mure.cli.command.lab;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.CommandGroup;
+import dev.mure.cli.command.Program;
+import dev.mure.cli.command.lab.fault.Fault;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The noun {@code lab}. */
+public final class LabCommands implements CommandGroup {
+    private final Program program;
+
+    /** @param program runs the commands of scripts */
+    public LabCommands(Program program) {
+        this.program = program;
+    }
+
+    @Override
+    public String description() {
+        return "Run a cluster on this machine and break it: kill, pause, cut, heal.";
+    }
+
+    @Override
+    public List<String> verbs() {
+        List<String> verbs = new ArrayList<>(List.of("start"));
+        Stream.of(Fault.Kind.values()).map(Fault.Kind::verb).forEach(verbs::add);
+        verbs.addAll(List.of("status", "run", "stop"));
+        return verbs;
+    }
+
+    @Override
+    public @Nullable Command verb(String name) {
+        return switch (name) {
+            case "start" -> new LabStart();
+            case "status" -> new LabStatus();
+            case "run" -> new LabRun(program);
+            case "stop" -> new LabStop();
+            default -> Fault.Kind.named(name).map(LabFault::new).orElse(null);
+        };
+    }
+}

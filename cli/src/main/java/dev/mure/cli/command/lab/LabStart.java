@@ -1,0 +1,102 @@
+package dev.mure.cli.command.lab;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.lab.keeper.Keeper;
+import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.Interrupts;
+import dev.mure.lab.Distribution;
+import dev.mure.lab.Lab;
+import dev.mure.lab.LabFailure;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure lab start}: keeps a lab itself, or starts another process of the command line that does. */
+final class LabStart implements Command {
+    /** What makes that other process. It says this word or an error, and nothing after that. */
+    private static final String KEEPER = "--keeper";
+    private static final String READY = "ready";
+    private static final int USUAL = 3;
+
+    @Override
+    public CommandSpec spec() {
+        return NamedLab.command("", "Start managers and agents as processes of this machine.", "",
+                "Needs neither Docker nor root. Returns when all are ready, and says how to reach them.")
+                .value("--managers", "N", "How many managers, 1 to " + Lab.MOST_MANAGERS + " (default 3).")
+                .value("--agents", "N", "How many agents, 0 to " + Lab.MOST_AGENTS + " (default 3).")
+                .flag("--foreground", "Do not return: the lab ends with this process, or with the one that started it.")
+                .unlisted(KEEPER, false)
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        flags.noArguments();
+        NamedLab lab = NamedLab.of(invocation);
+        int managers = count(flags, "--managers", 1, Lab.MOST_MANAGERS);
+        int agents = count(flags, "--agents", 0, Lab.MOST_AGENTS);
+        Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandFailure(ExitCode.FAILURE,
+                "a lab has managers and agents: start it with the launcher bin/mure"));
+        Interrupts interrupts = invocation.environment().interrupts();
+        try {
+            if (flags.isSet(KEEPER)) {
+                // If whoever waits for that has gone, to say it fails, and the lab ends.
+                Keeper.keep(lab.name(), managers, agents, distribution, interrupts,
+                        _ -> invocation.out().append(READY + "\n").flush());
+            } else if (flags.isSet("--foreground")) {
+                interruptWithoutParent(Thread.currentThread());
+                Keeper.keep(lab.name(), managers, agents, distribution, interrupts, lab::print);
+            } else {
+                startKeeper(List.of("setsid", distribution.launcher().toString(), "lab", "start", KEEPER,
+                        "--name=" + lab.name(),
+                        "--managers=" + managers, "--agents=" + agents), interrupts);
+                lab.print(lab.ask(List.of(Keeper.WELCOME)));
+            }
+            return ExitCode.OK;
+        } catch (IOException | UncheckedIOException | LabFailure e) {
+            throw new CommandFailure(ExitCode.FAILURE, LabFailure.line(e));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return ExitCode.INTERRUPTED;
+        }
+    }
+
+    private static int count(Flags flags, String name, int least, int most) {
+        String text = flags.value(name);
+        if (text == null) {
+            return USUAL;
+        }
+        int count = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : -1;
+        if (count < least || count > most) {
+            throw Flags.invalid(name, text, "a whole number from " + least + " to " + most);
+        }
+        return count;
+    }
+
+    private static void interruptWithoutParent(Thread thread) {
+        ProcessHandle.current().parent().ifPresent(parent -> {
+            var _ = parent.onExit().thenRun(thread::interrupt);
+        });
+    }
+
+    /** Each of the keeper's waits has a deadline, so this one has too. */
+    private static void startKeeper(List<String> command, Interrupts interrupts) throws IOException {
+        Process keeper = new ProcessBuilder(command).redirectErrorStream(true).start();
+        try (Interrupts.Registration _ = interrupts.before(keeper::destroy);
+                BufferedReader said = keeper.inputReader()) {
+            String failure = "the lab was killed while it started";
+            for (String line = said.readLine(); !READY.equals(line); line = said.readLine()) {
+                if (line == null) {
+                    throw new CommandFailure(ExitCode.FAILURE, failure);
+                }
+                failure = line.startsWith("\t") ? failure : line.replaceFirst("^mure: ", "");
+            }
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package dev.mure.cli.command.lab;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.lab.keeper.Answer;
+import dev.mure.cli.command.lab.keeper.Keeper;
+import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.TimeSource;
+import dev.mure.node.Deadline;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure lab status}. */
+final class LabStatus implements Command {
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration PAUSE = Duration.ofMillis(250);
+
+    @Override
+    public CommandSpec spec() {
+        return NamedLab.command("", "Show who leads, what was lost, and whether all is as the faults should make it.")
+                .flag("--wait", "Wait until all is as expected; fail if it is not within a minute.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        invocation.flags().noArguments();
+        show(NamedLab.of(invocation), invocation.flags().isSet("--wait"));
+        return ExitCode.OK;
+    }
+
+    static void show(NamedLab lab, boolean wait) {
+        TimeSource time = lab.environment().time();
+        Deadline deadline = Deadline.in(PATIENCE, time::nanoTime);
+        Answer status = lab.ask(List.of(Keeper.STATUS));
+        while (wait && !status.unseen().isEmpty() && !deadline.isOver()) {
+            time.pause(PAUSE);
+            status = lab.ask(List.of(Keeper.STATUS));
+        }
+        lab.print(status);
+        if (wait && !status.unseen().isEmpty()) {
+            throw new CommandFailure(ExitCode.FAILURE, "not seen within a minute: " + status.unseen());
+        }
+    }
+}

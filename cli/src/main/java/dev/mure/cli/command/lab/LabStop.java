@@ -1,0 +1,28 @@
+package dev.mure.cli.command.lab;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.lab.keeper.Keeper;
+import dev.mure.cli.command.lab.keeper.LabReport;
+import dev.mure.cli.command.lab.keeper.LabSocket;
+import dev.mure.cli.process.ExitCode;
+import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure lab stop}. */
+final class LabStop implements Command {
+    @Override
+    public CommandSpec spec() {
+        return NamedLab
+                .command("", "End the lab with its tasks, and remove its files.", "", "That none runs is no error.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        invocation.flags().noArguments();
+        NamedLab lab = NamedLab.of(invocation);
+        lab.print(LabSocket.find(lab.name()).isEmpty() ? LabReport.stopped(false) : lab.ask(List.of(Keeper.STOP)));
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,47 @@
+package dev.mure.cli.command.lab;
+
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.lab.keeper.Answer;
+import dev.mure.cli.command.lab.keeper.LabSocket;
+import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.Environment;
+import dev.mure.cli.process.ExitCode;
+import java.util.List;
+import java.util.Objects;
+
+/** The lab that a command is about, and how its answers are printed. */
+record NamedLab(String name, boolean json, Environment environment) {
+    private static final String DEFAULT = "default";
+
+    /** Begins a command with the flags that all have. */
+    static FlagSpecs command(String arguments, String... description) {
+        return FlagSpecs.command(("[OPTIONS] " + arguments).strip(), description)
+                .value("--name", "NAME", "Which of your labs. Default: $MURE_LAB, else '" + DEFAULT + "'.")
+                .flag("--json", "Answer with a line of JSON.");
+    }
+
+    static NamedLab of(Invocation invocation) {
+        String flag = invocation.flags().value("--name");
+        String name = flag != null
+                ? flag
+                : Objects.requireNonNullElse(invocation.environment().variable("MURE_LAB"), DEFAULT);
+        if (!name.matches("\\w[\\w-]{0,39}")) {
+            throw Flags.invalid(flag != null ? "--name" : "MURE_LAB", name, "up to 40 letters, digits, '_' and '-'");
+        }
+        return new NamedLab(name, invocation.flags().isSet("--json"), invocation.environment());
+    }
+
+    Answer ask(List<String> order) {
+        return LabSocket.find(name).stream().findFirst()
+                .orElseThrow(() -> new CommandFailure(ExitCode.UNREACHABLE, name.equals(DEFAULT)
+                        ? "you have no lab: start one with 'mure lab start'"
+                        : "you have no lab '" + name + "': start it with 'mure lab start --name " + name + "'"))
+                .ask(order);
+    }
+
+    void print(Answer answer) {
+        environment.out().append(json ? answer.json() : answer.text()).flush();
+    }
+}

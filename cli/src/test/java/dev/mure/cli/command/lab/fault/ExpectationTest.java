@@ -1,0 +1,72 @@
+package dev.mure.cli.command.lab.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.command.lab.fault.NodeCondition.Life;
+import dev.mure.cli.command.lab.fault.Sight.Shown;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ExpectationTest {
+    private static final String NOTHING_LOST = "no acknowledged write is lost";
+    private static final List<NodeCondition> SPLIT =
+            List.of(node("m1", "m2", "m3"), node("m2", "m1", "a2"), node("m3", "m1", "a2"), node("a1"),
+                    node("a2", "m2", "m3"));
+    private static final Map<String, Shown> SHOWN =
+            Map.of("m1", Shown.UNREACHABLE, "m2", Shown.REACHABLE, "m3", Shown.REACHABLE,
+                    "a1", Shown.READY, "a2", Shown.DOWN);
+
+    private final Tally tally = new Tally();
+
+    @Test
+    void theMajorityGoesOnWithTheAgentsThatReachIt() {
+        assertThat(Expectation.of(SPLIT)).extracting(Expectation::text).containsExactly(
+                "one of m2,m3 leads and writes are acknowledged", "m2,m3 are reachable", "m1 is unreachable",
+                "a1 is ready",
+                "a2 is down", NOTHING_LOST);
+        assertThat(unseen(SPLIT, "m2")).isEmpty();
+        assertThat(unseen(SPLIT, "m1")).containsExactly("one of m2,m3 leads and writes are acknowledged");
+    }
+
+    @Test
+    void nothingIsExpectedThatDependsOnAnElection() {
+        assertThat(Expectation.of(List.of(node("m1", "m2"), node("m2", "m1"), node("m3"))))
+                .extracting(Expectation::text)
+                .containsExactly("one of m1,m2,m3 leads and writes are acknowledged", "m3 is reachable", NOTHING_LOST);
+    }
+
+    @Test
+    void halfIsNoMajorityAndACrashIsNeverExpected() {
+        NodeCondition crashed = new NodeCondition("m2", true, Life.CRASHED, Set.of(), Duration.ZERO, false);
+
+        assertThat(unseen(List.of(node("m1"), crashed), "m1")).containsExactly(
+                "nobody leads and no write is acknowledged: that takes 2 of 2 managers", "m2 does not end by itself");
+    }
+
+    @Test
+    void aLostWriteIsToldButNotALostAnswer() {
+        tally.acknowledged(1);
+        tally.read(2);
+        assertThat(unseen(SPLIT, "m2")).isEmpty();
+
+        tally.acknowledged(3);
+        tally.read(2);
+        tally.acknowledged(3);
+        assertThat(unseen(SPLIT, "m2")).containsExactly(NOTHING_LOST);
+    }
+
+    private List<String> unseen(List<NodeCondition> nodes, String leader) {
+        Sight sight = new Sight(Optional.of(new Sight.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
+                tally.writes(Duration.ZERO));
+        return Expectation.of(nodes).stream().filter(one -> !one.seenIn().test(sight)).map(Expectation::text).toList();
+    }
+
+    private static NodeCondition node(String name, String... cutFrom) {
+        return new NodeCondition(name, name.startsWith("m"), Life.RUNNING, Set.of(cutFrom), Duration.ZERO, false);
+    }
+}

@@ -1,0 +1,118 @@
+package dev.mure.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.ProcessSignals;
+import dev.mure.lab.SmallDisk;
+import dev.mure.lab.SystemCommand;
+import dev.mure.lab.SystemProcess;
+import dev.mure.lab.TestFolder;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** {@code mure lab} as people type it. */
+@Tag("long")
+class LabIT {
+
+    private static final Duration LIMIT = Duration.ofMinutes(6);
+    private static final List<String> AS_NOBODY =
+            List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups");
+
+    private final String name = "it-" + UUID.randomUUID();
+    private final TestFolder home = TestFolder.create();
+    private MureCli mure = MureCli.withoutCluster(home).with("MURE_LAB", name);
+
+    @AfterEach
+    void stop() {
+        try (home) {
+            lab("stop").succeeded();
+        }
+    }
+
+    @Test
+    void withoutRootEachFaultShowsWhatItSaysAndSigkillLeavesNothing() {
+        // Unless this user is not root anyway, or nobody else may read the build.
+        if (mure.behind(AS_NOBODY).run("--version").exitCode() == 0) {
+            mure = mure.behind(AS_NOBODY);
+        }
+        JsonObject started = json("start --managers 3 --agents 2");
+        assertThat(lab("start").err()).contains("runs already");
+        assertThat(script("kill m1\nkill m9").err()).contains("line 2: no node m9");
+
+        String story = script("""
+                mure service create --name web --replicas 2 steered:1
+                kill leader
+                status --wait
+                pause follower
+                status --wait
+                heal
+                restart
+                status --wait
+                cut leader,a2
+                status --wait
+                heal
+                clock m1,m2,m3 +1h
+                pause m3 1s
+                status --wait
+                """).succeeded();
+
+        assertThat(story).containsSubsequence("killed", "Leader:  none", "a2 is down", "clock +1h")
+                .doesNotContain("\nno ");
+        MureCli user = mure.with("MURE_HOST", started.get("host").getAsString());
+        user.run("service", "create", "--detach", "--name", "later", "steered:1").succeeded();
+        String created = user.run("service", "inspect", "--format", "{{json .CreatedAt}}", "later").succeeded();
+        assertThat(Instant.parse(JsonParser.parseString(created).getAsString()))
+                .isAfter(Instant.now().plus(Duration.ofMinutes(50)));
+        assertThat(json("status").getAsJsonObject("writes").get("acknowledged").getAsInt()).isGreaterThan(3);
+
+        lab("pause a1").succeeded();
+        ProcessSignals.send("KILL", started.get("pid").getAsLong());
+        awaitNothingLeft(started);
+    }
+
+    @Test
+    void aManagerEndsOnAFullDiskAndComesBack() {
+        assumeTrue(SmallDisk.isPossible(), "small disks need root");
+        JsonObject started = json("start --agents 0");
+
+        assertThat(script("disk-full leader\nstatus --wait").succeeded()).contains("ended");
+        assertThat(lab("restart").err()).contains("'mure lab heal' makes room");
+        assertThat(script("heal\nrestart\nstatus --wait\nmure config ls").succeeded())
+                .contains("m1,m2,m3 are reachable").doesNotContain("ballast");
+
+        lab("stop").succeeded();
+        awaitNothingLeft(started);
+    }
+
+    private void awaitNothingLeft(JsonObject started) {
+        await().atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(SystemProcess.all())
+                .filteredOn(process -> process.mentions(name)).extracting(SystemProcess::commandLine).isEmpty());
+        assertThat(Path.of(started.get("logs").getAsString()).getParent()).doesNotExist();
+        assertThat(SystemCommand.run(List.of("cat", "/proc/mounts"))).doesNotContain(name);
+    }
+
+    private CliResult lab(String arguments) {
+        return mure.start(("lab " + arguments).split(" ")).await(LIMIT);
+    }
+
+    private JsonObject json(String arguments) {
+        return JsonParser.parseString(lab("--json " + arguments).succeeded()).getAsJsonObject();
+    }
+
+    private CliResult script(String text) {
+        return mure.piping(text).start("lab", "run", "-").await(LIMIT);
+    }
+}

@@ -1,0 +1,37 @@
+package dev.mure.it.bench;
+
+import com.google.gson.JsonObject;
+import dev.mure.it.Options;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.TestFolder;
+import java.util.List;
+
+/** {@code mure lab start} with five managers and three agents, the whole command. */
+final class LabBenchmark implements Benchmark {
+
+    @Override
+    public List<String> options() {
+        return List.of("--starts");
+    }
+
+    @Override
+    public JsonObject run(Options options) {
+        int starts = options.number("--starts", 5);
+        Measurements ready = new Measurements();
+        try (TestFolder home = TestFolder.create()) {
+            MureCli mure = MureCli.withoutCluster(home).with("MURE_LAB", "bench-" + ProcessHandle.current().pid());
+            for (int i = 1; i <= starts; i++) {
+                CliResult start = mure.run("lab", "start", "--managers", "5", "--agents", "3");
+                start.succeeded();
+                mure.run("lab", "stop").succeeded();
+                ready.add(start.took());
+                BenchMain.progress("start " + i + " of " + starts + ": " + start.took().toMillis() + " ms");
+            }
+        }
+        JsonObject json = new JsonObject();
+        json.addProperty("measured", "mure lab start --managers 5 --agents 3");
+        ready.describe(json, "");
+        return json;
+    }
+}

@@ -1,0 +1,93 @@
+package dev.mure.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class RelayNetworkTest {
+    private static final int SILENCE_MILLIS = 200;
+    private static final int SOON_MILLIS = 30_000;
+
+    @TempDir
+    Path folder;
+    private RelayNetwork network;
+    private ServerSocket m1;
+
+    @BeforeEach
+    void open() throws IOException {
+        network = new RelayNetwork(folder);
+        m1 = new ServerSocket(FreePorts.next(), 5, InetAddress.getLoopbackAddress());
+        network.host("early");
+        network.host("m1");
+        network.serve("m1", m1.getLocalPort());
+        network.host("late");
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        network.close();
+        m1.close();
+    }
+
+    @Test
+    void aCutHoldsBytesAndTheEndUntilItIsHealed() throws IOException {
+        try (Socket caller = call("early"); Socket called = m1.accept()) {
+            network.cut("early", "m1");
+            called.getOutputStream().write(1);
+            assertThat(caller.getInputStream().read()).as("the way back").isEqualTo(1);
+
+            caller.getOutputStream().write(new byte[]{2, 3});
+            caller.shutdownOutput();
+            called.setSoTimeout(SILENCE_MILLIS);
+            assertThatThrownBy(() -> called.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
+
+            network.heal();
+            called.setSoTimeout(SOON_MILLIS);
+            assertThat(called.getInputStream().readAllBytes()).containsExactly(2, 3);
+        }
+    }
+
+    @Test
+    void onlyThoseWhoAreNotCutOffArrive() throws IOException {
+        network.separate("early", "m1");
+        try (Socket early = call("early"); Socket late = call("late"); Socket called = m1.accept()) {
+            early.getOutputStream().write(1);
+            late.getOutputStream().write(2);
+
+            assertThat(called.getInputStream().read()).isEqualTo(2);
+            m1.setSoTimeout(SILENCE_MILLIS);
+            assertThatThrownBy(m1::accept).isInstanceOf(SocketTimeoutException.class);
+        }
+    }
+
+    @Test
+    void whoCallsADeadManagerHearsAtOnce() throws IOException {
+        m1.close();
+        try (Socket caller = call("late")) {
+            assertThat(caller.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    /** As that node does, by its hosts file. */
+    private Socket call(String from) throws IOException {
+        String name = network.host("m1").address();
+        String line = Files.readAllLines(folder.resolve(from)).stream().filter(one -> one.endsWith(name)).findFirst()
+                .orElseThrow();
+        Socket socket = new Socket(line.split(" ")[0], m1.getLocalPort());
+        socket.setSoTimeout(SOON_MILLIS);
+        return socket;
+    }
+}

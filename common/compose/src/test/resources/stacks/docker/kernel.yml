@@ -9,5 +9,5 @@ services:
       - net.ipv4.tcp_syncookies=0
       - net.core.somaxconn=1024
     ulimits:
-      nofile: {soft: 1024, hard: 65536}
+      nofile: {soft: 1024, hard: 65_536}
       memlock: -1

@@ -1,6 +1,7 @@
 # has: key: traefik.http.middlewares.auth.basicauth.users value: ada:$apr1$x8$Qm
 # has: type: BIND source: /var/run/docker.sock target: /var/run/docker.sock read_only: true
 # lacks: networks { name:
+# warns: networks.public.attachable: has no effect
 version: '3.3'
 services:
   proxy:
@@ -19,3 +20,4 @@ services:
 networks:
   public:
     external: true
+    attachable: true

@@ -19,9 +19,10 @@ final class Budget {
     }
 
     /** For one more use of it. */
-    void spend(Value value) {
+    Value spend(Value value) {
         spend(value.place(), 1, value.place().key().length() + (value.isText() ? value.text().length() : 0));
         value.parts().forEach(this::spend);
+        return value;
     }
 
     static ComposeException tooMuch(Place place) {

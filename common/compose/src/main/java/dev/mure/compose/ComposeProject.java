@@ -76,7 +76,14 @@ public final class ComposeProject {
         Value services = document.get(SERVICES).mapEntries((_, service) -> ServiceKeys.KEYS
                 .ordered(service.withAny("depends_on", Forms.listedIfBare(service.get("depends_on")))));
         Value all = Loader.KEYS.ordered(document.with(SERVICES, services));
-        return YamlWriter.write(source.interpolates() ? Interpolation.escaped(all) : all);
+        return YamlWriter.write(source.interpolates() ? Interpolation.escaped(all) : withOpenKeys(all));
+    }
+
+    private static Value withOpenKeys(Value value) {
+        return value.isMapping()
+                ? value.mapEntries((key, part) -> withOpenKeys(
+                        key.equals("labels") || key.equals("environment") ? Forms.listedIfOpen(part) : part))
+                : value;
     }
 
     /** What the files say, as a stack of that name, with the content of its secrets and configs. */
@@ -131,6 +138,7 @@ public final class ComposeProject {
 
     private StackSpec stack(String name, Function<Value, ByteString> contents) {
         Namespace namespace = new Namespace(name, document, source.warnings());
+        Stream.of("networks", "volumes", "secrets", "configs").forEach(namespace::warnOfExternals);
         Set<String> awaited = Dependencies.awaited(document.get(SERVICES));
         StackSpec.Builder stack = StackSpec.newBuilder().setName(name);
         document.get(SERVICES).entries().forEach((key, service) -> stack.addServices(StackService.newBuilder()

@@ -1,10 +1,12 @@
 package dev.mure.compose;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -38,7 +40,7 @@ final class Dependencies {
                     return active.has(name) ? how : how.emptied();
                 }).filter(Value::isGiven)));
         Set<String> checked = new HashSet<>();
-        result.entries().keySet().forEach(name -> checkForCircle(name, result, new ArrayList<>(), checked));
+        result.entries().keySet().forEach(name -> checkForCircle(name, result, checked));
         return result;
     }
 
@@ -50,21 +52,33 @@ final class Dependencies {
                         + Wording.advice(name, services.entries().keySet(), "leave it out"));
     }
 
-    private static void checkForCircle(String name, Value services, List<String> waiting, Set<String> checked) {
-        if (!checked.add(name)) {
-            return;
-        }
-        waiting.add(name);
-        services.get(name).get(KEY).entries().forEach((other, how) -> {
-            if (waiting.contains(other)) {
-                throw how.fault("these wait for each other: "
-                        + String.join(", ", waiting.subList(waiting.indexOf(other), waiting.size()))
-                        + ": leave one dependency out");
+    /** Depth first, and without recursion: a chain may be as long as the stack. */
+    private static void checkForCircle(String first, Value services, Set<String> checked) {
+        SequencedMap<String, Iterator<String>> waiting = new LinkedHashMap<>();
+        waiting.put(first, names(services.get(first)).iterator());
+        while (!waiting.isEmpty()) {
+            Map.Entry<String, Iterator<String>> last = waiting.lastEntry();
+            if (!last.getValue().hasNext()) {
+                checked.add(last.getKey());
+                waiting.remove(last.getKey());
+                continue;
             }
-            Budget.checkDepth(how.place(), waiting.size());
-            checkForCircle(other, services, waiting, checked);
-        });
-        waiting.removeLast();
+            String next = last.getValue().next();
+            if (waiting.containsKey(next)) {
+                String circle = waiting.keySet().stream().dropWhile(name -> !name.equals(next))
+                        .collect(Collectors.joining(", "));
+                throw services.get(last.getKey()).get(KEY).get(next)
+                        .fault("these wait for each other: " + Wording.shortened(circle)
+                                + ": leave one dependency out");
+            }
+            if (!checked.contains(next)) {
+                waiting.put(next, names(services.get(next)).iterator());
+            }
+        }
+    }
+
+    private static Set<String> names(Value service) {
+        return service.get(KEY).entries().keySet();
     }
 
     /** The services whose end others wait for. */
@@ -75,6 +89,6 @@ final class Dependencies {
     }
 
     static List<String> of(Value service, Namespace namespace) {
-        return service.get(KEY).entries().keySet().stream().map(namespace::serviceName).toList();
+        return names(service).stream().map(namespace::serviceName).toList();
     }
 }

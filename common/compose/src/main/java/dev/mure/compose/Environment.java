@@ -14,7 +14,7 @@ final class Environment {
     private static final Keys FILE =
             new Keys().key("path", Forms.PATH).key("required", Forms.TRUTH).key("format", Forms.word("raw"));
     /** What Compose would not count as part of the value. */
-    private static final Pattern DECORATED = Pattern.compile("[^=]*+=(\".*\"|'.*'|.* #.*)");
+    private static final Pattern DECORATED = Pattern.compile("(?s)[^=]*+=(\".*\"|'.*'|.* #.*)");
 
     /** The short form stays, for it is read as Docker's stacks read it, and the long one as Compose does. */
     static final Form FILES =
@@ -52,7 +52,7 @@ final class Environment {
         }
         if (value.text().isEmpty() && !outer.orElse("").isEmpty()) {
             source.warnings().add(value.place(),
-                    key + " stays empty, where Docker takes the shell's value: for that, write the name alone");
+                    key + " stays empty, although that variable is set: to take its value, write the name alone");
         }
         return value;
     }

@@ -70,6 +70,7 @@ final class FieldValues {
             case List<?> list -> Value.of(list.stream().map(item -> write(item, field)).toList());
             case String text -> Value.of(text);
             case Integer mode when isMode(field) -> Value.NOTHING.asBare('0' + Integer.toOctalString(mode));
+            case Integer count -> Value.NOTHING.asBare(Integer.toUnsignedString(count));
             case Long cpus when isCpus(field) -> Value.of(CpuAmount.print(cpus));
             case Long bytes when isSize(field) -> Value.of(Scalars.size(bytes));
             case Float number -> Value.NOTHING.asBare(DockerText.decimal(number).toPlainString());

@@ -132,6 +132,15 @@ final class Forms {
         return list.as(entries);
     }
 
+    /** Variables are not put into keys, so those that are left in one have to stay in a list of {@code KEY=VALUE}. */
+    static Value listedIfOpen(Value pairs) {
+        return pairs.isMapping() && pairs.entries().keySet().stream().anyMatch(key -> key.contains("$"))
+                ? pairs.as(List.copyOf(
+                        pairs.mapEntries((key, value) -> value.as(value.isGiven() ? key + '=' + value.text() : key))
+                                .parts()))
+                : pairs;
+    }
+
     private static Value mergeAny(Value earlier, Value later) {
         return earlier.isMapping() && later.isMapping() ? mergeEntries(earlier, later, _ -> ANY) : later;
     }

@@ -136,11 +136,19 @@ final class Keys implements Form {
     Value write(Message message) {
         Map<String, Value> entries = new LinkedHashMap<>();
         paths.forEach((key, path) -> held(message, path).ifPresent(held -> entries.put(key,
-                forms.get(key) instanceof Keys keys
-                        ? keys.write((Message) held)
-                        : FieldValues.write(held, path.getLast()))));
+                write(key, held, path))));
         entries.keySet().removeAll(synonyms);
         return Value.of(entries).filter(value -> value.isText() || !value.parts().isEmpty());
+    }
+
+    private Value write(String key, Object held, List<FieldDescriptor> path) {
+        Form form = forms.get(key);
+        if (form instanceof Keys keys) {
+            return keys.write((Message) held);
+        }
+        Value value = FieldValues.write(held, path.getLast());
+        // Such a list can't say an empty text: the reader skips it.
+        return Forms.TEXTS.equals(form) && value.texts().contains("") ? Value.NOTHING : value;
     }
 
     /** In the order of this table. */

@@ -72,7 +72,9 @@ final class Loader {
                     document.without("include").with(SERVICES, own));
             Value earlier = merged.get(SERVICES)
                     .mapEntries((name, service) -> Environment.yielding(service, own.get(name), source));
-            source.budget().spend(written.place(), earlier.parts().size(), 0);
+            own.entries().keySet().stream().filter(earlier::has).map(earlier::get).forEach(source.budget()::spend);
+            source.budget().spend(written.place(),
+                    merged.parts().stream().mapToInt(section -> section.parts().size()).sum(), 0);
             merged = KEYS.merge(merged.with(SERVICES, earlier), later);
         }
         return Forms.withoutResets(merged);

@@ -48,7 +48,7 @@ final class Mounts {
     }
 
     private static Value longForm(Value written, Source source) {
-        Value mount = written.isMapping() ? written : fromShortForm(written);
+        Value mount = written.isMapping() ? written : fromShortForm(written, source.warnings());
         if (!mount.has("type")) {
             mount = mount.with("type", mount.get("source").text().matches("(?s)[./~].*") ? "bind" : "volume");
         }
@@ -57,7 +57,7 @@ final class Mounts {
                 : mount;
     }
 
-    private static Value fromShortForm(Value text) {
+    private static Value fromShortForm(Value text, Warnings warnings) {
         if (text.text().matches("[A-Za-z]:(\\\\|/[^:]*:/).*")) {
             throw text.invalid("a path on the nodes, which have no drive letters");
         }
@@ -78,6 +78,10 @@ final class Mounts {
                 case "private", "rprivate", "shared", "rshared", "slave", "rslave" ->
                         mount.with("bind", mount.get("bind").with("propagation", option));
                 case "cached", "delegated", "consistent" -> mount;
+                case "exec", "noexec", "nosuid", "nodev", "noatime" -> {
+                    warnings.add(text.place(), "the option " + option + " has no effect");
+                    yield mount;
+                }
                 default -> throw text.invalid("ro, rw, nocopy or a propagation such as rslave after the second colon");
             };
         }

@@ -3,8 +3,12 @@ package dev.mure.compose;
 import com.google.protobuf.Descriptors.Descriptor;
 
 /** A stack's name with the networks, volumes, secrets and configs that its document declares: what the short names in services mean. */
-record Namespace(String stack, Value document, Warnings warnings) {
+record Namespace(String stack, Value document, Warnings warnings, Budget budget) {
     static final String LABEL = "com.docker.stack.namespace";
+
+    Namespace(String stack, Value document, Warnings warnings) {
+        this(stack, document, warnings, new Budget());
+    }
 
     /** The top-level form of one of them. As with Docker, what a later file declares takes the place of the earlier declaration. */
     static Form declarations(Keys keys) {
@@ -34,7 +38,16 @@ record Namespace(String stack, Value document, Warnings warnings) {
             throw key.fault(Wording.quoted(key.text()) + " is not declared: "
                     + Wording.advice(key.text(), all.entries().keySet(), "add it under the top-level key " + section));
         }
+        budget.spend(all.get(key.text()).without("content").without(Extension.KEY));
         return all.get(key.text());
+    }
+
+    /** Names what declarations say in vain. */
+    void warnOfExternals(String section) {
+        document.get(section).parts().stream().filter(Namespace::isExternal)
+                .flatMap(declaration -> declaration.without("external").without("name").without("driver").parts()
+                        .stream())
+                .forEach(value -> warnings.noEffect(value, "what is external is used as it is"));
     }
 
     /** Its name in the cluster. */

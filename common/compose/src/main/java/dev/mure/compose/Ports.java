@@ -7,6 +7,7 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** A service's {@code ports}. */
@@ -32,22 +33,22 @@ final class Ports {
         if (!port.isMapping()) {
             return source.isOpen(port) || port.text().isEmpty()
                     ? Stream.of(port)
-                    : parse(port, source).map(entry -> longForm(port.emptied(), entry));
+                    : parse(port, source, entry -> longForm(port.emptied(), entry));
         }
+        // Numbers may be ranges here; all else is checked first, as a missing target may be a misspelt one.
+        KEYS.read(port.without("target").without("published"), source);
         Value target = port.required("target");
         Value published = port.get("published");
         if (source.isOpen(target) || source.isOpen(published)) {
             return Stream.of(port);
         }
-        return parse(port.as(published.text() + ':' + target.text()), source).map(entry -> numbered(port, entry));
+        return parse(port.as(published.text() + ':' + target.text()), source, entry -> numbered(port, entry));
     }
 
-    private static Stream<PortEntry> parse(Value port, Source source) {
+    private static Stream<Value> parse(Value port, Source source, Function<PortEntry, Value> longForm) {
         List<PortEntry> entries = Scalars.parse(port, text -> PortText.parse(
                 text.replaceFirst("(^|:)0:([^:]*)$", "$1:$2").replace("/TCP", "/tcp").replace("/UDP", "/udp")));
-        source.budget().spend(port.place(), 5 * entries.size(),
-                entries.size() * Math.min(port.text().length(), 1 << 10));
-        return entries.stream();
+        return entries.stream().map(longForm).map(source.budget()::spend);
     }
 
     static Value longForm(Value empty, PortEntry entry) {

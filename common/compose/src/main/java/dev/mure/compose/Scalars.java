@@ -26,7 +26,7 @@ final class Scalars {
 
     static int count(Value value) {
         return parse(value, "a whole number, 0 or more",
-                text -> Math.toIntExact(Integer.toUnsignedLong(Integer.parseUnsignedInt(text))));
+                Integer::parseUnsignedInt);
     }
 
     static long number(Value value) {
@@ -65,12 +65,13 @@ final class Scalars {
                 .orElseThrow(() -> value.invalid("one of " + String.join(", ", words)));
     }
 
+    /** Digits may be grouped, as YAML allows: {@code 65_536}. */
     static <T> T parse(Value value, String expected, Function<String, T> parser) {
         if (value.text().length() > MAX_LENGTH) {
             throw value.invalid(expected);
         }
         try {
-            return parser.apply(value.text().strip());
+            return parser.apply(value.text().strip().replace("_", ""));
         } catch (IllegalArgumentException | ArithmeticException e) {
             throw value.invalid(expected);
         }

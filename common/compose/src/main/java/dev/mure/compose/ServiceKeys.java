@@ -74,7 +74,7 @@ final class ServiceKeys {
                     .field("test", "test", ServiceKeys::test)
                     .fields("interval", "timeout", "retries", "start_period", "start_interval")
                     .key("disable", Forms.TRUTH))
-            .key("extra_hosts", Forms.TEXTS.after((hosts, _) -> hosts.isMapping() ? listed(hosts) : hosts))
+            .key("extra_hosts", Forms.TEXTS.after((hosts, source) -> hosts.isMapping() ? listed(hosts, source) : hosts))
             .field("dns", CONTAINER + "dns.nameservers")
             .field("dns_search", CONTAINER + "dns.search")
             .field("dns_opt", CONTAINER + "dns.options")
@@ -140,7 +140,8 @@ final class ServiceKeys {
         try {
             return source.isOpen(command)
                     ? command
-                    : command.as(ShellWords.splitAsInComposeFiles(command.text()).stream().map(command::as).toList());
+                    : command.as(ShellWords.splitAsInComposeFiles(command.text()).stream().map(command::as)
+                            .map(source.budget()::spend).toList());
         } catch (InvalidTextException e) {
             throw command.fault("expected " + e.expected());
         }
@@ -151,10 +152,10 @@ final class ServiceKeys {
     }
 
     /** A name may have several addresses. */
-    private static Value listed(Value hosts) {
+    private static Value listed(Value hosts, Source source) {
         return hosts.as(hosts.entries().entrySet().stream()
                 .flatMap(host -> host.getValue().items().stream()
                         .map(address -> address.as(host.getKey() + ':' + address.text())))
-                .sorted(Comparator.comparing(Value::text)).toList());
+                .map(source.budget()::spend).sorted(Comparator.comparing(Value::text)).toList());
     }
 }

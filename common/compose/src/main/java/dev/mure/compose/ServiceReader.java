@@ -120,7 +120,8 @@ final class ServiceReader {
         container.addAllMounts(Mounts.of(service, namespace));
         service.get("secrets").items().forEach(secret -> container.addSecrets(TaskFiles.secret(secret, namespace)));
         service.get("configs").items().forEach(config -> container.addConfigs(TaskFiles.config(config, namespace)));
-        service.get("extra_hosts").items().forEach(host -> container.addHosts(Scalars.parse(host, HostText::parse)));
+        service.get("extra_hosts").items()
+                .forEach(host -> container.addHosts(Scalars.parse(host, HostText::parseWithAliases)));
         new TreeMap<>(service.get("ulimits").entries()).forEach((name, limit) -> container.addUlimitsBuilder()
                 .setName(name)
                 .setSoft(Scalars.number(limit.required("soft"))).setHard(Scalars.number(limit.required("hard"))));

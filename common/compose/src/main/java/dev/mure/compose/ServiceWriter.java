@@ -40,6 +40,16 @@ final class ServiceWriter {
 
     Value write() {
         Value service = longForm();
+        return (rest(service).parts().isEmpty() ? service : extended(service))
+                .withAny("ports", service.get("ports").mapItems(ServiceWriter::shortPort))
+                .withAny("volumes", service.get("volumes").mapItems(ServiceWriter::shortMount))
+                .withAny("secrets", service.get("secrets").mapItems(ServiceWriter::shortFile))
+                .withAny("configs", service.get("configs").mapItems(ServiceWriter::shortFile))
+                .withAny("networks", Forms.listedIfBare(service.get("networks")));
+    }
+
+    private Value extended(Value plain) {
+        Value service = plain;
         Value ordered = service.with(Extension.KEY, EMPTY.with(ServiceReader.KEEP_ORDER, EMPTY.asBare(true)));
         if (!rest(ordered).equals(rest(service))) {
             service = ordered;
@@ -49,14 +59,10 @@ final class ServiceWriter {
             service = service.without(KEYS_OF_LISTS.getOrDefault(field, ""));
         }
         return service
-                .withAny(Extension.KEY, Forms.mergeEntries(service.get(Extension.KEY), rest(service), _ -> Forms.ANY))
-                .withAny("ports", service.get("ports").mapItems(ServiceWriter::shortPort))
-                .withAny("volumes", service.get("volumes").mapItems(ServiceWriter::shortMount))
-                .withAny("secrets", service.get("secrets").mapItems(ServiceWriter::shortFile))
-                .withAny("configs", service.get("configs").mapItems(ServiceWriter::shortFile))
-                .withAny("networks", Forms.listedIfBare(service.get("networks")));
+                .withAny(Extension.KEY, Forms.mergeEntries(service.get(Extension.KEY), rest(service), _ -> Forms.ANY));
     }
 
+    /** What is still to be said. */
     private Value rest(Value service) {
         return Extension.between(ShortSpec.of(new ServiceReader(service, declarations.namespace()).read(name, false)),
                 spec);
@@ -80,7 +86,7 @@ final class ServiceWriter {
                         config -> exact(file(TaskFiles.CONFIGS, config.getConfigName(), config.getFile()),
                                 TaskFiles::config, config)))
                 .withAny("extra_hosts",
-                        Value.of(container.getHostsList().stream().filter(line -> line.matches("[\\w.:-]+ [\\w.-]+"))
+                        Value.of(container.getHostsList().stream().filter(line -> line.matches("[\\w.:-]+ [\\w. -]+"))
                                 .map(HostText::print).map(Value::of).toList()))
                 .withAny("ulimits", Value.of(ulimits));
     }
@@ -163,6 +169,7 @@ final class ServiceWriter {
     private static Value shortMount(Value mount) {
         String text = mount.get("source").text() + ':' + mount.get("target").text();
         boolean simple = Set.of("type", "source", "target", "read_only").containsAll(mount.entries().keySet())
+                && !mount.get("type").text().equals("tmpfs")
                 && text.matches(mount.get("type").text().equals("bind") ? "/[^:]*:/[^:]*" : "\\w[^:]+:/[^:]*");
         return simple ? Value.of(text + (mount.has("read_only") ? ":ro" : "")) : mount;
     }

@@ -7,6 +7,7 @@ import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.SecretReference;
 import dev.mure.v1.ServiceSpec;
@@ -49,8 +50,9 @@ final class ShortSpec {
         ServiceSpec.Builder defaults = ServiceSpec.newBuilder().setUpdate(defaults(spec.getUpdate()))
                 .setRollback(defaults(spec.getRollback()));
         if (spec.hasReplicatedJob()) {
+            ReplicatedJobMode job = spec.getReplicatedJob();
             defaults.getReplicatedJobBuilder().setTotalCompletions(1)
-                    .setMaxConcurrent(spec.getReplicatedJob().getTotalCompletions());
+                    .setMaxConcurrent(job.hasTotalCompletions() ? job.getTotalCompletions() : 1);
         } else {
             defaults.getReplicatedBuilder().setReplicas(1);
         }

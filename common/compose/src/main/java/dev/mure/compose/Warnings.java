@@ -1,15 +1,21 @@
 package dev.mure.compose;
 
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** What is taken, but may not do what its author thinks. A line that several services share is named once. */
 final class Warnings {
-    private final Map<String, String> lines = new LinkedHashMap<>();
+    private record Warning(Place place, String text) {}
+
+    private final Set<Warning> warnings =
+            new TreeSet<>(Comparator.comparing((Warning warning) -> warning.place().file())
+                    .thenComparingInt(warning -> warning.place().line()).thenComparing(warning -> warning.place().key())
+                    .thenComparing(Warning::text));
 
     void add(Place place, String text) {
-        lines.computeIfAbsent(place.fileAndLine() + place.key() + text, _ -> Wording.oneLine(place.says(text)));
+        warnings.add(new Warning(place, text));
     }
 
     void noEffect(Value value, String why) {
@@ -17,6 +23,6 @@ final class Warnings {
     }
 
     List<String> lines() {
-        return List.copyOf(lines.values());
+        return warnings.stream().map(warning -> Wording.oneLine(warning.place().says(warning.text()))).toList();
     }
 }

@@ -2,6 +2,8 @@ package dev.mure.docker;
 
 /** Names with addresses for {@code /etc/hosts}. Users write {@code NAME:IP}, and the file has {@code IP NAME}. */
 public final class HostText {
+    private static final String EXPECTED = "NAME:IP, for example db:10.0.0.5";
+
     private HostText() {}
 
     /** As users write a line of the file. */
@@ -12,10 +14,18 @@ public final class HostText {
 
     /** The line of the file. */
     public static String parse(String host) {
+        if (host.indexOf(' ') >= 0) {
+            throw new InvalidTextException(EXPECTED);
+        }
+        return parseWithAliases(host);
+    }
+
+    /** The same where several names may stand before the address: {@code db db.example:10.0.0.5}. */
+    public static String parseWithAliases(String host) {
         int end = host.indexOf('=') > 0 ? host.indexOf('=') : host.indexOf(':');
         String address = end < 0 ? "" : host.substring(end + 1).replaceAll("^\\[(.*)]$", "$1");
-        if (end <= 0 || address.isEmpty() || host.indexOf(' ') >= 0) {
-            throw new InvalidTextException("NAME:IP, for example db:10.0.0.5");
+        if (end <= 0 || address.isEmpty() || address.indexOf(' ') >= 0) {
+            throw new InvalidTextException(EXPECTED);
         }
         return address + ' ' + host.substring(0, end);
     }

@@ -1,0 +1,75 @@
+package dev.mure.manager.state.spec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.compose.ComposeProject;
+import dev.mure.compose.ComposeWriter;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An exported stack leaves out what managers fill in, so both must have the same defaults. */
+class ExportedDefaultsTest {
+
+    @Test
+    void aStoredStackIsExportedAsItWasWritten(@TempDir Path folder) throws InvalidSpecException {
+        String written = """
+                services:
+                  web:
+                    image: web:1
+                    depends_on:
+                      - migrate
+                    ports:
+                      - "80:8080"
+                    volumes:
+                      - data:/data
+                    secrets:
+                      - key
+                    healthcheck:
+                      test:
+                        - CMD
+                        - check
+                  migrate:
+                    image: web:1
+                    deploy:
+                      mode: replicated-job
+                      replicas: 2
+                  slow:
+                    image: web:1
+                    stop_grace_period: 0s
+                    healthcheck:
+                      interval: 30s
+                    deploy:
+                      replicas: 0
+                      restart_policy:
+                        condition: on-failure
+                        delay: 10m0s
+                      update_config:
+                        parallelism: 0
+                    x-mure:
+                      update:
+                        start_deadline: 20m0s
+                volumes:
+                  data: {}
+                secrets:
+                  key:
+                    external: true
+                """;
+        StackSpec.Builder stack = ComposeProject.load(new ComposeProject.Input(List.of("-"),
+                new ByteArrayInputStream(written.getBytes(StandardCharsets.UTF_8)), Map.of(), folder, List.of(),
+                List.of(), true))
+                .stack("shop").toBuilder();
+        for (StackService.Builder service : stack.getServicesBuilderList()) {
+            SpecValidation.check(service.getSpec());
+            service.setSpec(SpecDefaults.complete(service.getSpec()));
+        }
+
+        assertThat(ComposeWriter.write(stack.build())).isEqualTo(written);
+    }
+}

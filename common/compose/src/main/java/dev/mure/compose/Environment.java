@@ -14,7 +14,7 @@ final class Environment {
     private static final Keys FILE =
             new Keys().key("path", Forms.PATH).key("required", Forms.TRUTH).key("format", Forms.word("raw"));
     /** What Compose would not count as part of the value. */
-    private static final Pattern DECORATED = Pattern.compile("(?s)[^=]*+=(\".*\"|'.*'|.* #.*)");
+    private static final Pattern DECORATED = Pattern.compile("(?s)[^=]*+=(\".*\"|'.*'|.* #.*|.*\\h)");
 
     /** The short form stays, for it is read as Docker's stacks read it, and the long one as Compose does. */
     static final Form FILES =
@@ -91,7 +91,7 @@ final class Environment {
         source.budget().spend(file.place(), entries.size(), 0);
         entries.stream().filter(entry -> file.isText() && DECORATED.matcher(entry.text()).matches()).findFirst()
                 .ifPresent(entry -> source.warnings().add(new Place(name, entry.line()),
-                        "quotes and comments are part of the value, as with docker stack deploy: to have them taken off,"
+                        "quotes, comments and blanks at the end are part of the value, as with docker stack deploy: to have them taken off,"
                                 + " write \"- path: FILE\" under env_file"));
         return Forms.pairs(file.as(entries.stream().map(entry -> file.as(entry.text())).toList())).entries();
     }

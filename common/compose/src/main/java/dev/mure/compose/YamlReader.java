@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.comments.CommentLine;
 import org.snakeyaml.engine.v2.common.Anchor;
@@ -27,6 +28,7 @@ import org.snakeyaml.engine.v2.scanner.StreamReader;
 /** Reads YAML into values, with aliases and merge keys resolved. No message has any of the text, which may hold passwords. */
 final class YamlReader {
     private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
+    private static final Pattern NO_BREAK_SPACE = Pattern.compile("[ -]*+([\\w.-]++:)?\\xA0");
 
     private final Budget budget;
 
@@ -50,7 +52,7 @@ final class YamlReader {
             new BoundedComposer(settings, text, start).forEachRemaining(
                     node -> documents.add(new YamlReader(budget).value(node, start.at(line(node.getStartMark())), 0)));
         } catch (MarkedYamlEngineException e) {
-            throw fault(start, e);
+            throw pasted(start, text, line(e.getProblemMark())).orElseGet(() -> fault(start, e));
         } catch (ReaderException e) {
             int line = (int) text.substring(0, text.indexOf(e.getCodePoint()) + 1).lines().count();
             throw start.at(line)
@@ -59,6 +61,21 @@ final class YamlReader {
             throw start.at(0).fault("not valid YAML: check its directives, anchors, tags and escapes");
         }
         return documents.stream().filter(Value::isGiven).toList();
+    }
+
+    /** What copying from a page leaves behind, up to the line where the parser gave up. */
+    private static Optional<ComposeException> pasted(Place file, String text, int last) {
+        List<String> lines = text.lines().limit(last).toList();
+        for (int i = 0; i < lines.size(); i++) {
+            if (lines.get(i).startsWith("```")) {
+                return Optional.of(file.at(i + 1).fault("not valid YAML: remove the lines with ```"));
+            }
+            if (NO_BREAK_SPACE.matcher(lines.get(i)).lookingAt()) {
+                return Optional.of(
+                        file.at(i + 1).fault("not valid YAML: write a blank in place of the no-break space (U+00A0)"));
+            }
+        }
+        return Optional.empty();
     }
 
     private static ComposeException fault(Place file, MarkedYamlEngineException e) {

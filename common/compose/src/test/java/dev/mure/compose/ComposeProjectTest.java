@@ -45,6 +45,14 @@ class ComposeProjectTest {
     }
 
     @Test
+    void namesBlanksThatStayInAValue() throws IOException {
+        Files.writeString(folder.resolve("app/web.env"), "A=1\nB=2 ");
+
+        assertThat(load("services: {web: {image: web, env_file: web.env}}", true).warnings()).singleElement().asString()
+                .startsWith("app/web.env:2: quotes, comments and blanks at the end");
+    }
+
+    @Test
     void leavesVariablesForLater() throws IOException {
         String yaml = """
                 services:

@@ -80,6 +80,8 @@ class RefusalsTest {
         Files.writeString(folder.resolve("latin.yml"), "\n# Grüße", StandardCharsets.ISO_8859_1);
 
         assertThat(refusal("")).startsWith("standard input: has no services");
+        assertThat(refusal("```yaml\n" + WEB)).endsWith(":1: not valid YAML: remove the lines with ```");
+        assertThat(refusal("name:\u00a0a\n" + WEB)).startsWith("standard input:1:").contains("no-break space");
         assertThat(refusal("service: {}")).endsWith("did you mean services?");
         assertThat(refusal("services:\n\tweb:"))
                 .isEqualTo("standard input:2: not valid YAML: write blanks in place of the tab");

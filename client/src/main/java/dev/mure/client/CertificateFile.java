@@ -11,11 +11,15 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -83,6 +87,7 @@ final class CertificateFile {
         if (certificates.size() < 2 || keys.size() != 1) {
             throw new CertificateException("expected a certificate, the cluster's root and a private key in it");
         }
+        requireKey(keys.get(0));
         List<String> own = certificates.subList(0, 1);
         X509Certificate certificate =
                 (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(stream(own));
@@ -90,6 +95,16 @@ final class CertificateFile {
                 .keyManager(stream(own), stream(keys))
                 .trustManager(stream(certificates.subList(1, certificates.size())))
                 .build(), certificate.getNotAfter().toInstant());
+    }
+
+    /** gRPC would say so at the first call, and in other words. */
+    private static void requireKey(String block) throws CertificateException {
+        try {
+            byte[] der = Base64.getMimeDecoder().decode(block.split("-----")[2]);
+            KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der));
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new CertificateException("its private key is damaged", e);
+        }
     }
 
     private static InputStream stream(List<String> blocks) {

@@ -5,7 +5,6 @@ import com.google.protobuf.DescriptorProtos.MethodOptions.IdempotencyLevel;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mure.v1.Answerer;
-import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.MethodOptions;
@@ -84,11 +83,9 @@ record Failover(Managers managers, Duration patience, boolean repeats) {
         }
     }
 
-    /** The state index of the first manager that answers, which is the preferred one then. */
+    /** The state index of now. Not a stale one: that of a manager that has long been cut off would have the repetition refused. */
     long index(Deadline deadline) {
-        return call(ControlGrpc.getGetClusterMethod(),
-                GetClusterRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(), deadline)
-                .getIndex();
+        return call(ControlGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance(), deadline).getIndex();
     }
 
     /** A request that has no place for an id stays as it is. */

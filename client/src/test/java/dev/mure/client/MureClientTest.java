@@ -203,5 +203,8 @@ class MureClientTest {
         Files.writeString(file, "hello");
         assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost")))
                 .hasMessageContaining("expected a certificate, the cluster's root and a private key");
+        String block = "-----BEGIN %1$s-----\nAAAA\n-----END %1$s-----\n";
+        Files.writeString(file, block.formatted("CERTIFICATE").repeat(2) + block.formatted("PRIVATE KEY"));
+        assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost"))).hasMessageContaining("key is damaged");
     }
 }

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** Answers what it was told to, one after the other, and is dead after that. It always tells its index. */
+/** Answers what it was told to, one after the other, and is dead after that. It always tells the index of now. */
 final class ScriptedManager implements Manager {
 
     static final long INDEX = 17;
@@ -34,7 +34,7 @@ final class ScriptedManager implements Manager {
     @Override
     @SuppressWarnings("unchecked")
     public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Deadline deadline) {
-        return request instanceof GetClusterRequest
+        return GetClusterRequest.getDefaultInstance().equals(request)
                 ? (R) GetClusterResponse.newBuilder().setIndex(INDEX).build()
                 : Objects.requireNonNull(open(method, request).next(deadline));
     }

@@ -99,9 +99,20 @@ public final class RolloutControl {
         Optional<Rollout> known = state.rollout(service.getId())
                 .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout));
         return known.<Outcome>map(rollout -> changed(rollout,
-                next -> next.setPolicy(changed(rollout.getPolicy(), changes))))
+                next -> goBy(changed(rollout.getPolicy(), changes), service, next)))
                 .orElseGet(() -> new Outcome.Refused("service " + service.getName()
                         + " has no rollout in progress: change its policy with `service update`"));
+    }
+
+    /** A watch that has begun lasts as long as the new policy says. */
+    private static Rollout.Builder goBy(UpdateConfig policy, Service service, Rollout.Builder rollout) {
+        if (rollout.getWatchUntilClockMillis() > 0) {
+            int slots = rollout.getSlotsTotal();
+            long begun = rollout.getWatchUntilClockMillis()
+                    - UpdatePolicy.of(service, rollout.getPolicy(), slots).watchMillis();
+            rollout.setWatchUntilClockMillis(begun + UpdatePolicy.of(service, policy, slots).watchMillis());
+        }
+        return rollout.setPolicy(policy);
     }
 
     private static UpdateConfig changed(UpdateConfig policy, SetRollout changes) {

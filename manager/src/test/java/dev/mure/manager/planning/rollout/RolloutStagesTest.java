@@ -191,5 +191,17 @@ class RolloutStagesTest {
                 .build())).settle();
         assertThat(web.running("v2")).isEqualTo(6);
         assertThat(web.service().getUpdate().getParallelism().getCount()).isEqualTo(1);
+        web.settleFor(6_000);
+        assertThat(web.update()).as("the old delay holds up nothing").isEqualTo("completed: update completed");
+    }
+
+    @Test
+    void theLastWatchCanBeMadeLonger() {
+        Scenario web = updating(1, update -> update.setMonitor(Durations.fromSeconds(5))).settle();
+        web.steer(RolloutControl.set(web.state(), web.service(),
+                SetRollout.newBuilder().setMonitor(Durations.fromSeconds(60)).build())).settleFor(50_000);
+        assertThat(web.update()).startsWith("updating");
+        web.settleFor(11_000);
+        assertThat(web.update()).isEqualTo("completed: update completed");
     }
 }

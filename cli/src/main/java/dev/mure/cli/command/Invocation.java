@@ -3,6 +3,7 @@ package dev.mure.cli.command;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.Endpoints;
+import dev.mure.cli.context.ClientCredentials;
 import dev.mure.cli.context.Contexts;
 import dev.mure.cli.process.Environment;
 import dev.mure.v1.RequestId;
@@ -63,6 +64,12 @@ public final class Invocation {
             client = new ControlClient(Endpoints.of(hosts, context, environment), environment.time());
         }
         return client;
+    }
+
+    /** One that shows those credentials in place of {@code MURE_CERT}. */
+    public ControlClient clientShowing(ClientCredentials credentials, String origin) {
+        return new ControlClient(Endpoints.showing(credentials, origin, hosts, context, environment),
+                environment.time());
     }
 
     /** Whether nobody named another manager than the one that runs here. */

@@ -9,7 +9,6 @@ import dev.mure.cli.process.Environment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.node.ManagerSocket;
-import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,10 +35,20 @@ public final class Endpoints {
      * @param context value of {@code --context}; null when it was not given
      */
     public static List<Endpoint> of(List<String> hosts, @Nullable String context, Environment environment) {
+        return chosen(hosts, context, environment, () -> certificateFile(environment));
+    }
+
+    /** The same with those credentials in place of {@code MURE_CERT}. */
+    public static List<Endpoint> showing(ClientCredentials credentials, String origin, List<String> hosts,
+            @Nullable String context, Environment environment) {
+        return chosen(hosts, context, environment, () -> new ClientTls(credentials, origin));
+    }
+
+    private static List<Endpoint> chosen(List<String> hosts, @Nullable String context, Environment environment,
+            Supplier<ClientTls> fromFile) {
         if (!hosts.isEmpty() && context != null) {
             throw new WrongUsage("--host and --context both say which managers: give one of them");
         }
-        Supplier<ClientTls> fromFile = () -> certificateFile(environment);
         List<Endpoint> endpoints = new ArrayList<>();
         for (String value : hosts) {
             addAll(endpoints, value, "--host", fromFile);
@@ -111,8 +120,7 @@ public final class Endpoints {
                     + " client-certificate' made on a manager, or make a context with it ('mure context create')");
         }
         try {
-            String text = TextFile.read(Path.of(file));
-            return new ClientTls(ClientCredentials.of(text, text, text), file);
+            return new ClientTls(ClientCredentials.read(Path.of(file)), file);
         } catch (IOException e) {
             throw new WrongUsage("can't read MURE_CERT " + file + ": " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {

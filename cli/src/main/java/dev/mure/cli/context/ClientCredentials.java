@@ -1,5 +1,8 @@
 package dev.mure.cli.context;
 
+import dev.mure.node.TextFile;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -34,6 +37,12 @@ public record ClientCredentials(String authority, String certificate, String key
         return new ClientCredentials(authority.toString(),
                 Pem.block(Pem.CERTIFICATE, certificates(certificateFile, "client").getFirst()),
                 Pem.block(Pem.PRIVATE_KEY, keys.getFirst()));
+    }
+
+    /** The same of one file that has all three. */
+    public static ClientCredentials read(Path file) throws IOException {
+        String text = TextFile.read(file);
+        return of(text, text, text);
     }
 
     private static List<byte[]> certificates(String text, String whose) {

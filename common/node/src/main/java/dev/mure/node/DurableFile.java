@@ -6,9 +6,12 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Objects;
 
 /** Writes small files so that after a power loss either the old content or the new one is there, whole. */
@@ -20,6 +23,23 @@ public final class DurableFile {
     public static void replace(Path file, String content) throws IOException {
         Path temporary = writeBeside(file, content);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        syncFolder(folderOf(file));
+    }
+
+    /** The same for a file that is there, and that keeps its owner, group and permissions. */
+    public static void replaceContent(Path file, String content) throws IOException {
+        PosixFileAttributes before = Files.readAttributes(file, PosixFileAttributes.class);
+        Path temporary = writeBeside(file, content);
+        try {
+            PosixFileAttributeView after =
+                    Files.getFileAttributeView(temporary, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+            after.setGroup(before.group());
+            after.setOwner(before.owner());
+            after.setPermissions(before.permissions());
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
         syncFolder(folderOf(file));
     }
 

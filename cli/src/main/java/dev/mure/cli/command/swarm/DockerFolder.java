@@ -1,10 +1,12 @@
 package dev.mure.cli.command.swarm;
 
+import dev.mure.cli.context.ClientCredentials;
 import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandFailure;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.ShellText;
+import dev.mure.node.TextFile;
 import dev.mure.v1.IssueClientCertificateResponse;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -50,6 +52,15 @@ record DockerFolder(Path path) {
         PrivateFile.create(path.resolve(CERTIFICATE),
                 Pem.block(Pem.CERTIFICATE, answer.getCertificate().toByteArray()));
         PrivateFile.create(path.resolve(KEY), privateKey);
+    }
+
+    Path certificate() {
+        return path.resolve(CERTIFICATE);
+    }
+
+    ClientCredentials read() throws IOException {
+        return ClientCredentials.of(TextFile.read(path.resolve(AUTHORITY)), TextFile.read(certificate()),
+                TextFile.read(path.resolve(KEY)));
     }
 
     /** What to type next, here or where the folder was brought to. */

@@ -46,13 +46,16 @@ final class SwarmClientCertificate implements Command {
                 .command("[OPTIONS] NAME", "Give somebody a client certificate for other machines.", "",
                         "Prints key, certificate and the cluster's CA as one file, for 'mure context create --cert'. Whoever has"
                                 + " it may do what its role says, until it expires or is revoked: keep it like a password."),
-                "With --list print only ids.")
+                "With --list print only ids, with --renew only errors.")
                 .value("--role", "ROLE", "admin (everything) or read-only (look at everything but secrets; default).")
                 .value("--valid", "DURATION", "How long it is good, 1h to 9600h (default 720h).")
+                .flag("--renewable", "For a program: who has it may renew it, until it is revoked.")
                 .value("-o", "--output", "FILE", "Write to a new file that only you may read, and not to the screen.")
                 .value("--docker", "DIR",
                         "Write ca.pem, cert.pem and key.pem for Docker's client to a new folder, and print what to type next.")
                 .flag("--list", "List the certificates that may still be good.")
+                .value("--renew", "FILE|DIR",
+                        "Renew what --output or --docker wrote, once a third of its time is over. For a timer.")
                 .value("--revoke", "ID", "Make a certificate useless.")
                 .build();
     }
@@ -60,6 +63,16 @@ final class SwarmClientCertificate implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
+        String renewed = flags.value("--renew");
+        if (renewed != null) {
+            flags.noArguments();
+            for (String other : List.of("--role", "--valid", "--output", "--docker", "--list", "--revoke")) {
+                if (flags.has(other)) {
+                    throw new WrongUsage("--renew keeps a certificate as and where it is: leave out " + other);
+                }
+            }
+            return CertificateRenewal.run(invocation, Path.of(renewed));
+        }
         if (flags.isSet("--list")) {
             flags.noArguments();
             return list(invocation);
@@ -87,6 +100,7 @@ final class SwarmClientCertificate implements Command {
         IssueClientCertificateRequest.Builder request = IssueClientCertificateRequest.newBuilder()
                 .setName(name)
                 .setRole(role(flags))
+                .setRenewable(flags.isSet("--renewable"))
                 .setPublicKey(ByteString.copyFrom(keys.getPublic().getEncoded()));
         if (flags.has("--valid")) {
             request.setValid(DockerText.of(flags.duration("--valid")));
@@ -188,7 +202,10 @@ final class SwarmClientCertificate implements Command {
         if (certificate.getRevoked()) {
             return "Revoked";
         }
-        return certificate.getNotAfter().getSeconds() < nowSeconds ? "Expired" : "Good";
+        if (certificate.getNotAfter().getSeconds() < nowSeconds) {
+            return "Expired";
+        }
+        return certificate.hasRenewableFor() ? "Good (renewable)" : "Good";
     }
 
     private static String id(ClientCertificate certificate) {

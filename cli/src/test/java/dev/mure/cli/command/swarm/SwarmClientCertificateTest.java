@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
+import dev.mure.cli.context.Pem;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.Run;
 import dev.mure.cli.testing.Samples;
@@ -15,6 +16,7 @@ import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.IssueClientCertificateRequest;
 import dev.mure.v1.IssueClientCertificateResponse;
 import dev.mure.v1.OperatorRole;
+import dev.mure.v1.RenewClientCertificateResponse;
 import dev.mure.v1.RevokeClientCertificateRequest;
 import dev.mure.v1.RevokeClientCertificateResponse;
 import java.io.ByteArrayInputStream;
@@ -32,6 +34,8 @@ import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SwarmClientCertificateTest extends TestWithManager {
 
@@ -42,6 +46,13 @@ class SwarmClientCertificateTest extends TestWithManager {
             icH86f19qANngWypySr9Z2BRVdDMPJ4dMezMVh8X56p+b5IW2mfkM6ijUzBRMB0GA1UdDgQWBBRz7MeO7hBuoyVa233xaNXZ7v4YWDAfBgNVHS
             MEGDAWgBRz7MeO7hBuoyVa233xaNXZ7v4YWDAPBgNVHRMBAf8EBTADAQH/MAoGCCqGSM49BAMCA0cAMEQCIEpKoJ55+5vU2cH6lJP5XgcP0W4T
             cO+PoKWYNZjbvW7+AiA+QaVcJw8J1Dh85DA0JFbZZAKaEbdZP1JLFfRTQedvcA==
+            """;
+    private static final String ALICE_FOR_LONGER = """
+            MIIBdTCCARugAwIBAgIUSO52AKZ+QrScbbfVwuMhBmKeRS4wCgYIKoZIzj0EAwIwEDEOMAwGA1UEAwwFYWxpY2UwHhcNMjYxMjI1MDQxNzI2Wh
+            cNNDgxMTE5MDQxNzI2WjAQMQ4wDAYDVQQDDAVhbGljZTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABJbBPPa+/PeNT0KuBJEFW0PdWp9eDy/G
+            69ao7VCAqhPOGGidq0bGkXXeX00SXlxNWMt0We7NZTEQ9f38bfdliz6jUzBRMB0GA1UdDgQWBBQxiLQulneJ2qp3aHdwy6yK0bXEsDAfBgNVHS
+            MEGDAWgBQxiLQulneJ2qp3aHdwy6yK0bXEsDAPBgNVHRMBAf8EBTADAQH/MAoGCCqGSM49BAMCA0gAMEUCIGhvoax9ncRNFiTSm15iF7yEWjfO
+            ueF8Pcqa9DCh3F7yAiEA8mf5q9v/KB/LUtTI1ORjgi9UyVWkKj9pdcUK0ylFSO0=
             """;
     private static final String ROOT = """
             MIIBczCCARmgAwIBAgIUArPV8lDkWTWieYHS09THJPNlKmAwCgYIKoZIzj0EAwIwDzENMAsGA1UEAwwEcm9vdDAeFw0yNjEyMjEwMTIyMjFaFw
@@ -83,6 +94,45 @@ class SwarmClientCertificateTest extends TestWithManager {
         assertThat(request().getValid().getSeconds()).isEqualTo(7_200);
         assertThat(file).content().endsWith("-----END PRIVATE KEY-----\n");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("rw-------");
+    }
+
+    private static ByteString der(String base64) {
+        return ByteString.copyFrom(Base64.getMimeDecoder().decode(base64));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--output, alice", "--docker, alice/cert.pem"})
+    void renewsTheCertificateAndLeavesTheRest(String form, String name) throws Exception {
+        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setHttpAddress("manager1:7372").build());
+        manager.answer("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
+                .setCertificate(der(ALICE)).setRootCertificate(der(ROOT)).build());
+        manager.answer("RenewClientCertificate",
+                RenewClientCertificateResponse.newBuilder().setCertificate(der(ALICE_FOR_LONGER)).build());
+        mure("swarm", "client-certificate", "--renewable", form, folder.resolve("alice").toString(), "alice");
+        assertThat(request().getRenewable()).isTrue();
+        Path file = Files.setPosixFilePermissions(folder.resolve(name), PosixFilePermissions.fromString("r--r-----"));
+        String before = Files.readString(file);
+        String link = Files.createSymbolicLink(folder.resolve("link"), folder.resolve("alice")).toString();
+
+        assertThat(mure("swarm", "client-certificate", "--renew", link).out()).startsWith(link + " was renewed");
+
+        assertThat(file).hasContent(before.replace(Pem.block(Pem.CERTIFICATE, der(ALICE).toByteArray()),
+                Pem.block(Pem.CERTIFICATE, der(ALICE_FOR_LONGER).toByteArray())));
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("r--r-----");
+        assertThat(mure("swarm", "client-certificate", "--renew", link).out()).contains("needs no renewal yet");
+        assertThat(mure("swarm", "client-certificate", "-q", "--renew", link)).isEqualTo(new Run(ExitCode.OK, "", ""));
+    }
+
+    @Test
+    void saysWhyItCannotRenew() throws Exception {
+        Path file = folder.resolve("notes");
+        assertThat(mure("swarm", "client-certificate", "--renew", file.toString()).err())
+                .isEqualTo("mure: can't renew " + file + ": no such file\n");
+        Files.writeString(file, "hello");
+        assertThat(mure("swarm", "client-certificate", "--renew", file.toString()).err())
+                .endsWith("name what --output or --docker wrote\n");
+        assertThat(mure("swarm", "client-certificate", "--renew", file.toString(), "--valid", "2h").err())
+                .contains("leave out --valid");
     }
 
     @Test

@@ -16,6 +16,8 @@ import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.IssueClientCertificateRequest;
 import dev.mure.v1.IssueClientCertificateResponse;
+import dev.mure.v1.RenewClientCertificateRequest;
+import dev.mure.v1.RenewClientCertificateResponse;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -43,16 +45,32 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
         Instant now = CertificateTime.now(wallTime);
         IssueClientCertificate.Granted granted = decisions.commit(
                 new IssueClientCertificate(request, digest(key), Caller.current(), now), LeaderForwarding.timeLeft());
+        return IssueClientCertificateResponse.newBuilder()
+                .setCertificate(sign(key, granted, now))
+                .setRootCertificate(granted.authority().signingRoot())
+                .setIndex(granted.index())
+                .build();
+    }
+
+    RenewClientCertificateResponse renew(RenewClientCertificateRequest request, Decisions decisions)
+            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        PublicKey key = key(request.getPublicKey());
+        Instant now = CertificateTime.now(wallTime);
+        IssueClientCertificate.Granted granted = decisions.commit(
+                new RenewClientCertificate(digest(key), Caller.current(), now), LeaderForwarding.timeLeft());
+        return RenewClientCertificateResponse.newBuilder()
+                .setCertificate(sign(key, granted, now))
+                .setIndex(granted.index())
+                .build();
+    }
+
+    private ByteString sign(PublicKey key, IssueClientCertificate.Granted granted, Instant now) throws Refusal {
         X509Certificate certificate =
                 granted.authority().authority().issue(key, granted.holder(), granted.valid(), random, now);
         log.info("Client certificate {} ({}) was given to {}, good until {}, by {}", id(digest(key)),
                 granted.holder().role().unit(), granted.holder().name(), certificate.getNotAfter().toInstant(),
                 Caller.current().words());
-        return IssueClientCertificateResponse.newBuilder()
-                .setCertificate(ByteString.copyFrom(Certificates.encoded(certificate)))
-                .setRootCertificate(granted.authority().signingRoot())
-                .setIndex(granted.index())
-                .build();
+        return ByteString.copyFrom(Certificates.encoded(certificate));
     }
 
     private static PublicKey key(ByteString der) throws Refusal {

@@ -53,7 +53,8 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         ClusterAuthority authority = ClusterAuthority.of(pending);
         RequestChecks.require(OperatorIdentity.isName(request.getName()),
                 "name " + SpecValidation.quoted(request.getName()) + ": must have " + OperatorIdentity.NAMES);
-        OperatorIdentity holder = new OperatorIdentity(request.getName(), role(), authority.clusterId());
+        OperatorIdentity holder =
+                new OperatorIdentity(request.getName(), role(request.getRole()), authority.clusterId());
         Duration valid = valid();
         List<ClientCertificate> good = authority.cluster()
                 .getClientCertificatesList()
@@ -69,14 +70,14 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
             throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "there are " + MOST_AT_A_TIME
                     + " client certificates already: wait until one expires, and give out fewer");
         }
-        ClientCertificate noted = ClientCertificate.newBuilder()
+        ClientCertificate.Builder noted = dated(ClientCertificate.newBuilder(), valid, now, nowMillis)
                 .setKeyDigest(keyDigest)
                 .setName(request.getName())
                 .setRole(request.getRole())
-                .setGivenBy(caller.operator())
-                .setNotAfter(Timestamps.fromMillis(now.plus(valid).toEpochMilli()))
-                .setForgetClockMillis(nowMillis + valid.plus(MARGIN).toMillis())
-                .build();
+                .setGivenBy(caller.operator());
+        if (request.getRenewable()) {
+            noted.setRenewableFor(Durations.fromMillis(valid.toMillis()));
+        }
         List<Mutation> mutations = List.of(Mutation.newBuilder()
                 .setPutCluster(authority.cluster()
                         .toBuilder()
@@ -88,18 +89,25 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
                 new Granted(holder, valid, authority, NextState.index(pending, mutations)));
     }
 
+    /** Notes that it is good for so long from now on. */
+    static ClientCertificate.Builder dated(ClientCertificate.Builder noted, Duration valid, Instant now,
+            long nowMillis) {
+        return noted.setNotAfter(Timestamps.fromMillis(now.plus(valid).toEpochMilli()))
+                .setForgetClockMillis(nowMillis + valid.plus(MARGIN).toMillis());
+    }
+
     /** The rest of the time that was granted before. */
     private Duration repeated(ClientCertificate known) throws Refusal {
         RequestChecks.require(!known.getRevoked() && known.getName().equals(request.getName())
-                && known.getRole() == request.getRole(),
+                && known.getRole() == request.getRole() && known.hasRenewableFor() == request.getRenewable(),
                 "public key: there is a certificate for it already: make a new key");
         Duration rest = Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(known.getNotAfter())));
         RequestChecks.require(rest.isPositive(), "public key: its certificate has expired: make a new key");
         return rest;
     }
 
-    private OperatorRole role() throws Refusal {
-        return switch (request.getRole()) {
+    static OperatorRole role(dev.mure.v1.OperatorRole role) throws Refusal {
+        return switch (role) {
             case OPERATOR_ROLE_ADMIN -> OperatorRole.ADMIN;
             case OPERATOR_ROLE_READ_ONLY -> OperatorRole.READ_ONLY;
             case OPERATOR_ROLE_UNSPECIFIED, UNRECOGNIZED ->

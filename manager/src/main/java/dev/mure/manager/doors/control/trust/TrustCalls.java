@@ -1,7 +1,6 @@
 package dev.mure.manager.doors.control.trust;
 
 import dev.mure.manager.doors.control.ControlMethods;
-
 import dev.mure.manager.doors.enrolment.RootCertificates;
 import dev.mure.manager.doors.enrolment.RootViews;
 import dev.mure.manager.replication.leader.Decisions;
@@ -54,6 +53,8 @@ public final class TrustCalls implements ControlMethods.Subject {
         });
         methods.answer(ControlGrpc.getIssueClientCertificateMethod(),
                 request -> certificates.issue(request, decisions));
+        methods.answer(ControlGrpc.getRenewClientCertificateMethod(),
+                request -> certificates.renew(request, decisions));
         methods.write(ControlGrpc.getRevokeClientCertificateMethod(),
                 request -> new RevokeClientCertificate(request.getId()));
     }

@@ -157,6 +157,54 @@ class ClientCertificatesTest {
         assertThatThrownBy(() -> issue(bob().setName("carol"), "ac", 0)).isInstanceOf(Refusal.class);
     }
 
+    private IssueClientCertificate.Granted renew(String key, String reader, long nowMillis) throws Refusal {
+        return decide(new RenewClientCertificate(ByteString.copyFromUtf8(key),
+                new Caller(Caller.Kind.READER, "", reader), NOW.plusMillis(nowMillis)), nowMillis);
+    }
+
+    @Test
+    void renewsOnceAThirdOfTheTimeIsOver() throws Exception {
+        IssueClientCertificate.Granted first = issue(bob().setRenewable(true), "key", 0);
+
+        assertThat(renew("key", "bob", DAY_MILLIS / 4).valid()).hasHours(18);
+        assertThat(state.current().index()).isEqualTo(first.index());
+
+        IssueClientCertificate.Granted second = renew("key", "bob", DAY_MILLIS / 3);
+        assertThat(second.valid()).hasDays(1);
+        assertThat(second.holder()).isEqualTo(first.holder());
+        assertThat(renew("key", "bob", DAY_MILLIS / 3).index()).isEqualTo(second.index());
+        assertThat(noted()).hasSize(1);
+    }
+
+    @Test
+    void remembersARevocationAsLongAsTheLastRenewalLasts() throws Exception {
+        issue(bob().setRenewable(true), "a", 0);
+        renew("a", "bob", DAY_MILLIS - 1);
+        decide(new RevokeClientCertificate("61"), DAY_MILLIS);
+
+        issue(bob(), "b", 2 * DAY_MILLIS - 2);
+
+        assertThatThrownBy(() -> renew("a", "bob", 2 * DAY_MILLIS - 2)).hasMessageContaining("61 was revoked");
+    }
+
+    @Test
+    void renewsOnlyOnesOwnThatIsRenewableAndGood() throws Exception {
+        issue(bob().setRenewable(true), "good", 0);
+        issue(bob(), "plain", 0);
+        issue(bob().setRenewable(true).setRole(OperatorRole.OPERATOR_ROLE_ADMIN), "admin", 0);
+
+        assertThatThrownBy(() -> renew("plain", "bob", 0)).hasMessageContaining("is not renewable");
+        assertThatThrownBy(() -> renew("unknown", "bob", 0)).hasMessageContaining("is not known");
+        assertThatThrownBy(() -> renew("admin", "bob", 0)).hasMessageContaining("is another's");
+        assertThatThrownBy(() -> renew("good", "carol", 0)).hasMessageContaining("is another's");
+        assertThatThrownBy(() -> renew("good", "bob", DAY_MILLIS)).hasMessageContaining("has expired");
+
+        Cluster.Builder rotating = state.current().cluster().orElseThrow().toBuilder();
+        rotating.getClientCertificatesBuilder(0).setOutgoing(true);
+        state.apply(Mutation.newBuilder().setPutCluster(rotating).build());
+        assertThatThrownBy(() -> renew("good", "bob", 0)).hasMessageContaining("root that is being replaced");
+    }
+
     /** A certificate that the state does not name is let in: this manager may lag behind. */
     @Test
     void knowsARevokedOneByItsKey() throws Exception {

@@ -1,0 +1,73 @@
+package dev.mure.cli.command.swarm;
+
+import com.google.protobuf.ByteString;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.context.ClientCredentials;
+import dev.mure.cli.context.Pem;
+import dev.mure.cli.context.PrivateFile;
+import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.node.DurableFile;
+import dev.mure.v1.RenewClientCertificateRequest;
+import dev.mure.v1.RenewClientCertificateResponse;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * {@code mure swarm client-certificate --renew}. Managers are asked each time, also when it is not due: so a timer that can't work fails on its
+ * first day.
+ */
+final class CertificateRenewal {
+
+    /** Two copies of one certificate may end at times that were rounded differently. */
+    private static final Duration ROUNDING = Duration.ofSeconds(1);
+
+    private CertificateRenewal() {}
+
+    /** @param path what {@code --output} or {@code --docker} wrote */
+    static ExitCode run(Invocation invocation, Path path) {
+        Optional<DockerFolder> docker = Optional.of(path).filter(Files::isDirectory).map(DockerFolder::new);
+        try {
+            ClientCredentials own = docker.isPresent() ? docker.get().read() : ClientCredentials.read(path);
+            X509Certificate old = parse(Pem.blocks(Pem.CERTIFICATE, own.certificate()).getFirst());
+            Path file = docker.map(DockerFolder::certificate).orElse(path).toRealPath();
+            if (!Files.isWritable(DurableFile.folderOf(file))) {
+                throw new IOException("this user may not write in " + DurableFile.folderOf(file));
+            }
+            byte[] renewed = invocation.clientShowing(own, path.toString())
+                    .call(RenewClientCertificateRequest.newBuilder()
+                            .setPublicKey(ByteString.copyFrom(old.getPublicKey().getEncoded()))
+                            .build(), RenewClientCertificateResponse.getDefaultInstance())
+                    .getCertificate().toByteArray();
+            Instant end = parse(renewed).getNotAfter().toInstant();
+            boolean longer = end.isAfter(old.getNotAfter().toInstant().plus(ROUNDING));
+            if (longer) {
+                DurableFile.replaceContent(file,
+                        Pem.block(Pem.CERTIFICATE, renewed) + (docker.isPresent() ? "" : own.authority() + own.key()));
+            }
+            if (!invocation.flags().isSet("--quiet")) {
+                invocation.out().append(path + (longer ? " was renewed" : " needs no renewal yet")
+                        + ": it is good until " + end + '\n');
+            }
+            return ExitCode.OK;
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILURE, "can't renew " + path + ": " + PrivateFile.reason(e));
+        } catch (CertificateException | IllegalArgumentException e) {
+            throw new CommandFailure(ExitCode.FAILURE,
+                    "can't renew " + path + ": " + e.getMessage() + "; name what --output or --docker wrote");
+        }
+    }
+
+    private static X509Certificate parse(byte[] der) throws CertificateException {
+        return (X509Certificate) CertificateFactory.getInstance("X.509")
+                .generateCertificate(new ByteArrayInputStream(der));
+    }
+}

@@ -7,8 +7,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
@@ -16,6 +18,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a running manager tells of itself, held against docs/metrics.md. */
 class MetricsTest {
@@ -23,6 +27,9 @@ class MetricsTest {
     private static final Path DOCUMENT = Path.of("../docs/metrics.md");
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final Pattern ROW = Pattern.compile("\\| `(mure_\\w+)` \\| (\\w+) \\|[^|]*\\| [^|]+ \\|");
+    private static final Pattern SELECTOR = Pattern.compile("\\b((?:mure|process|jvm)_\\w+)(\\{[^}]*})?");
+    /** Not one that Prometheus adds. */
+    private static final Pattern OWN_LABEL = Pattern.compile("\\b(?!cluster|job)(\\w+)=~?\"([^\"]*)\"");
     private static final Pattern TYPE = Pattern.compile("# TYPE (\\w+) (\\w+)");
     private static final Pattern HELP = Pattern.compile("# HELP (\\w+) (.*)");
 
@@ -52,6 +59,28 @@ class MetricsTest {
                 .isSubsetOf("mure_calls_total", "mure_call_seconds", "mure_raft_follower_lag_entries",
                         "mure_snapshot_bytes", "mure_snapshot_index",
                         "mure_snapshot_timestamp_seconds");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"alerts.yml", "dashboard.json"})
+    void whatPeopleCopyAsksForWhatIsMeasured(String file) throws IOException {
+        String copied = Files.readString(Path.of("../docs/prometheus", file)).replace("\\\"", "\"");
+        List<MatchResult> selectors = SELECTOR.matcher(copied).results().toList();
+        // Calls are measured from the first on.
+        manager.get("/services");
+
+        assertThat(selectors).isNotEmpty();
+        Awaitility.await().atMost(SOON).untilAsserted(() -> {
+            String told = text();
+            for (MatchResult selector : selectors) {
+                assertThat(told).containsPattern("\n" + selector.group(1) + "[{ ]");
+                for (MatchResult label : OWN_LABEL.matcher(selector.group()).results().toList()) {
+                    for (String value : label.group(2).split("\\|")) {
+                        assertThat(told).contains(selector.group(1) + "{" + label.group(1) + "=\"" + value + "\"}");
+                    }
+                }
+            }
+        });
     }
 
     @Test

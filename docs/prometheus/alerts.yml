@@ -1,0 +1,84 @@
+# Of nodes, tasks and rollouts only ready managers are believed: one that is cut off tells how it was.
+groups:
+  - name: mure
+    rules:
+      - alert: MureCannotServe
+        expr: max by (cluster) (up{job="mure"}) unless max by (cluster) (mure_ready) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No manager of {{ $labels.cluster }} is seen to be ready"
+          description: "Containers run on, but nothing is changed or replaced. 'mure swarm status' says who is missing."
+
+      - alert: MureManagerMissing
+        expr: 0 < mure_raft_voters_answering < mure_raft_voters
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A manager of {{ $labels.cluster }} does not answer the leader"
+          description: "The next loss may stop the cluster. 'mure swarm status' says which one it is."
+
+      - alert: MureManagerNotScraped
+        expr: up{job="mure"} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Manager {{ $labels.instance }} gives no metrics"
+          description: "It is down or locked, or the certificate of Prometheus is no good any more."
+
+      - alert: MureManagerLags
+        expr: mure_raft_apply_lag_entries > 1000
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Manager {{ $labels.instance }} does not keep up"
+          description: "Look at its processors and its memory."
+
+      - alert: MureLeaderChangesOften
+        expr: max by (cluster) (increase(mure_raft_leader_changes_total[10m])) > 3
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The leader of {{ $labels.cluster }} changes again and again"
+          description: "Unless managers are being restarted, a disk, network or processor stalls."
+
+      - alert: MureDiskSlow
+        expr: mure_raft_log_sync_seconds{quantile="0.99"} > 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of manager {{ $labels.instance }} is slow"
+          description: "Leaders fall when a write takes as long as the election timeout."
+
+      - alert: MureNodeDown
+        expr: max by (cluster) (mure_nodes{state="down"} and on (cluster, instance) mure_ready == 1) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Nodes of {{ $labels.cluster }} are down"
+          description: "'mure node ls' says which."
+
+      - alert: MureTasksWithoutNode
+        expr: max by (cluster) (mure_tasks{state="pending"} and on (cluster, instance) mure_ready == 1) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Tasks of {{ $labels.cluster }} find no node"
+          description: "'mure explain' says why."
+
+      - alert: MureRolloutPaused
+        expr: max by (cluster) (mure_rollouts{state=~"paused|rollback_paused"} and on (cluster, instance) mure_ready == 1) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A rollout of {{ $labels.cluster }} waits for somebody"
+          description: "'mure rollout ls' says which."

@@ -1,0 +1,18 @@
+# Managers are started with --http-port 7372. The certificate lies beside this file, and Prometheus' user may read it:
+#   mure swarm client-certificate --renewable -o prometheus.pem prometheus
+rule_files:
+  - alerts.yml
+
+scrape_configs:
+  - job_name: mure
+    scrape_interval: 15s
+    scheme: https
+    tls_config:
+      server_name: mure-manager
+      ca_file: prometheus.pem
+      cert_file: prometheus.pem
+      key_file: prometheus.pem
+    static_configs:
+      - targets: [manager1:7372, manager2:7372, manager3:7372]
+        labels:
+          cluster: production

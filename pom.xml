@@ -33,6 +33,7 @@
     <module>agent</module>
     <module>lab</module>
     <module>cli</module>
+    <module>archive</module>
     <module>integration-tests</module>
   </modules>
 
@@ -438,6 +439,28 @@
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
           <version>3.2.0</version>
+        </plugin>
+        <plugin>
+          <!-- In the modules that other people's programs use: a pom without this parent, for the archive's Maven folder. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>flatten-maven-plugin</artifactId>
+          <!-- The last that runs on Maven 3.8. -->
+          <version>1.8.0</version>
+          <executions>
+            <execution>
+              <id>flatten</id>
+              <goals>
+                <goal>flatten</goal>
+              </goals>
+              <phase>package</phase>
+              <configuration>
+                <flattenMode>oss</flattenMode>
+                <updatePomFile>false</updatePomFile>
+                <outputDirectory>${project.build.directory}</outputDirectory>
+                <flattenedPomFilename>flattened.pom</flattenedPomFilename>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>

@@ -79,7 +79,7 @@
     <!-- Not on the class path: the tests drive the distribution, so it is built before. -->
     <dependency>
       <groupId>dev.mure</groupId>
-      <artifactId>mure-cli</artifactId>
+      <artifactId>mure-archive</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>provided</scope>

@@ -21,10 +21,10 @@
   </properties>
 
   <dependencies>
-    <!-- Built before this module, which takes its distribution. -->
+    <!-- Built before this module, which takes what is in it. -->
     <dependency>
       <groupId>dev.mure</groupId>
-      <artifactId>mure-cli</artifactId>
+      <artifactId>mure-archive</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>provided</scope>

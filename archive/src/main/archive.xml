@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The distribution: what the package phase has laid out in target/mure, as one archive. -->
+<!-- The distribution and what programs need, for any machine with a JDK. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
           xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 https://maven.apache.org/xsd/assembly-2.2.0.xsd">
   <id>distribution</id>
@@ -9,19 +9,25 @@
   <baseDirectory>mure-${project.version}</baseDirectory>
   <fileSets>
     <fileSet>
-      <directory>${project.build.directory}/mure/bin</directory>
+      <directory>${project.basedir}/../cli/target/mure/bin</directory>
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
-      <directory>${project.build.directory}/mure</directory>
+      <directory>${project.basedir}/../cli/target/mure</directory>
       <outputDirectory>/</outputDirectory>
       <excludes>
         <exclude>bin/**</exclude>
         <!-- Of this machine's JDK. -->
         <exclude>lib/*.aot</exclude>
       </excludes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <directory>${project.build.directory}/for-programs</directory>
+      <outputDirectory>/</outputDirectory>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

@@ -1,0 +1,75 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Lays out in target/for-programs what archives have beside the distribution. -->
+<project name="layout" default="all" xmlns:if="ant:if" xmlns:unless="ant:unless">
+  <property name="out" location="${project.build.directory}/for-programs" />
+  <!-- Not set unless this is a snapshot. -->
+  <loadresource property="snapshot.of" quiet="true">
+    <string value="${project.version}" />
+    <filterchain>
+      <containsregex pattern="(.*)-SNAPSHOT" replace="\1" />
+    </filterchain>
+  </loadresource>
+
+  <!-- Puts a module that uses the flatten plugin into the Maven folder. Maven keeps for ever what it has fetched under one name. So
+       the files of a snapshot are numbered by their content: who unpacks a newer archive gets the newer library. -->
+  <macrodef name="library">
+    <attribute name="name" />
+    <attribute name="module" default="@{name}" />
+    <attribute name="sources" default="src/main/java" />
+    <sequential>
+      <local name="from" />
+      <local name="to" />
+      <local name="digest" />
+      <local name="number" />
+      <local name="unique" />
+      <property name="from" location="${basedir}/../@{module}" />
+      <property name="to" location="${out}/maven/dev/mure/mure-@{name}/${project.version}" />
+      <checksum algorithm="SHA-256" todir="${project.build.directory}/digests" totalproperty="digest" forceoverwrite="yes">
+        <fileset dir="${from}/target" includes="mure-@{name}-${project.version}.jar,flattened.pom" />
+      </checksum>
+      <loadresource property="number">
+        <string value="${digest}" />
+        <filterchain>
+          <deletecharacters chars="0abcdef" />
+          <replaceregex pattern="(.{9}).*" replace="\1" />
+        </filterchain>
+      </loadresource>
+      <property name="unique" value="${snapshot.of}-20000101.000000-${number}" if:set="snapshot.of" />
+      <property name="unique" value="${project.version}" unless:set="snapshot.of" />
+      <copy file="${from}/target/mure-@{name}-${project.version}.jar" tofile="${to}/mure-@{name}-${unique}.jar" />
+      <copy file="${from}/target/flattened.pom" tofile="${to}/mure-@{name}-${unique}.pom" />
+      <zip basedir="${from}/@{sources}" destfile="${to}/mure-@{name}-${unique}-sources.jar" modificationtime="2000-01-01T00:00:00" />
+      <echoxml file="${to}/maven-metadata.xml" if:set="snapshot.of">
+        <metadata>
+          <groupId>dev.mure</groupId>
+          <artifactId>mure-@{name}</artifactId>
+          <version>${project.version}</version>
+          <versioning>
+            <snapshot>
+              <timestamp>20000101.000000</timestamp>
+              <buildNumber>${number}</buildNumber>
+            </snapshot>
+            <lastUpdated>20000101000000</lastUpdated>
+          </versioning>
+        </metadata>
+      </echoxml>
+    </sequential>
+  </macrodef>
+
+  <target name="all">
+    <delete dir="${out}" />
+    <library name="proto" sources="target/generated-sources/protobuf" />
+    <library name="client" />
+    <checksum algorithm="SHA-1" fileext=".sha1">
+      <fileset dir="${out}/maven" />
+    </checksum>
+    <copy todir="${out}/proto">
+      <fileset dir="${basedir}/../proto/src/main/protobuf" />
+    </copy>
+    <!-- The protoc of Debian and Ubuntu, 3.21, refuses this option. It changes nothing that is sent. -->
+    <replace dir="${out}/proto" token=" [debug_redact = true]" value="" encoding="UTF-8" />
+    <copy todir="${out}">
+      <fileset dir="${basedir}/../docs" includes="prometheus/*" />
+    </copy>
+  </target>
+</project>

@@ -17,6 +17,7 @@ import dev.mure.v1.DispatchOuterClass;
 import dev.mure.v1.EnrolmentOuterClass;
 import dev.mure.v1.Envelope;
 import dev.mure.v1.FeatureOptions;
+import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.PassageRequest;
 import dev.mure.v1.PeerOuterClass;
@@ -96,6 +97,20 @@ class SchemaTest {
                         .isEqualTo(shape(field));
             }
         });
+    }
+
+    /** What programs are promised beside the fields. */
+    @ParameterizedTest
+    @MethodSource("levels")
+    void everyReleasedMethodOfTheControlApiStays(Released released) {
+        Descriptor now = GetServiceRequest.getDescriptor();
+        Descriptor before = Objects.requireNonNull(released.messages.get(now.getFullName()));
+        assertThat(methods(now.getFile())).containsAll(methods(before.getFile()));
+    }
+
+    private static List<String> methods(FileDescriptor file) {
+        return file.findServiceByName("Control").getMethods().stream()
+                .map(method -> method.toProto().toBuilder().clearOptions().toString()).toList();
     }
 
     private static String shape(FieldDescriptor field) {

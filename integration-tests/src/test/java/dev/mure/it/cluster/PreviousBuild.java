@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The build that users had before: of the commit that the file {@code previous-build} names. Made in a worktree of its own under
+ * A build that users had before. Made in a worktree of its own under
  * {@code target/previous} and kept there.
  */
 public final class PreviousBuild {
@@ -19,14 +19,20 @@ public final class PreviousBuild {
 
     private PreviousBuild() {}
 
+    /** Those that the file {@code previous-builds} names, or the one of the system property {@code mure.previous}. */
+    public static List<String> commits() throws IOException {
+        String asked = System.getProperty("mure.previous", "");
+        return asked.isEmpty() ? Files.readAllLines(Path.of("previous-builds")) : List.of(asked);
+    }
+
     /** Its distribution; built if it is not there, which takes a minute or two and needs git and Maven. */
-    public static Distribution distribution() {
+    public static Distribution distribution(String commit) {
         try {
-            String commit = Files.readString(Path.of("previous-build")).strip();
             Path home = Path.of("target", "previous", commit).toAbsolutePath().normalize();
             Path tree = home.resolve("tree");
             Path built = tree.resolve("cli/target/mure");
-            if (!Files.exists(built.resolve("lib/cli/classpath"))) {
+            Path complete = home.resolve("complete");
+            if (!Files.exists(complete)) {
                 Files.createDirectories(home);
                 run(List.of("git", "worktree", "prune"));
                 if (!Files.exists(tree)) {
@@ -35,8 +41,9 @@ public final class PreviousBuild {
                 run(List.of("mvn", "-B", "-q", "-Dmaven.test.skip=true", "-f", tree.resolve("pom.xml").toString(),
                         "-pl", "cli",
                         "-am", "package"));
+                Files.createFile(complete);
             }
-            // That release keeps its AOT caches with the user's, and without `off` it may make one while a test runs.
+            // The first release keeps its AOT caches with the user's, and without `off` it may make one while a test runs.
             return Distribution.in(built,
                     Map.of("XDG_CACHE_HOME", home.resolve("aot").toString(), "MURE_AOT", "off"));
         } catch (IOException e) {

@@ -16,13 +16,15 @@ import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
 import dev.mure.v1.ServiceSpec;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A cluster of the previous build becomes one of this build, node by node, while a service is rolled; and back, as long as nothing new was
+ * A cluster of a previous build becomes one of this build, node by node, while a service is rolled; and back, as long as nothing new was
  * used. Needs a machine that is not busy: an agent that is away for longer than fifteen seconds loses its tasks.
  */
 @Tag("on-request")
@@ -31,9 +33,18 @@ class RollingUpgradeIT {
     /** Exit code of a manager that meets what a newer one wrote. */
     private static final int UNSUPPORTED = 72;
 
-    @Test
-    void aClusterInUseIsUpgradedAndGoesBack() {
-        Distribution before = PreviousBuild.distribution();
+    /** Of the field that stands for all that is new: no previous build knows it, and managers and agents have to. */
+    private static final int NEW_LEVEL = 7;
+    private static final String REFUSAL = "oom_score_adj: needs a newer version on m";
+
+    static List<String> previousBuilds() throws IOException {
+        return PreviousBuild.commits();
+    }
+
+    @ParameterizedTest
+    @MethodSource("previousBuilds")
+    void aClusterInUseIsUpgradedAndGoesBack(String commit) {
+        Distribution before = PreviousBuild.distribution(commit);
         Distribution now = Distribution.ofThisBuild();
         Network network = new Network.Loopback();
         try (LocalCluster cluster =
@@ -41,7 +52,7 @@ class RollingUpgradeIT {
             TestImages.addTo(cluster);
             try {
                 FaultRounds rounds = new FaultRounds(cluster, network);
-                assertThat(createWithInit(cluster, now).err()).contains("init: needs a newer version on m");
+                assertThat(createSomethingNew(cluster, now).err()).contains(REFUSAL);
                 rounds.live("managers-upgraded", () -> managers(cluster, now));
                 rounds.live("agents-upgraded", () -> agents(cluster, now));
                 rounds.live("leader-killed-after-the-upgrade", () -> kill(cluster));
@@ -50,41 +61,42 @@ class RollingUpgradeIT {
                 ManagerNode first = cluster.follower();
                 cluster.replaceBuild(first, now);
                 cluster.awaitComplete();
-                assertThat(createWithInit(cluster, now).err()).contains("init: needs a newer version on m");
-                assertThatThrownBy(() -> cluster.manager(first.name()).control().create(withInit()))
-                        .hasMessageContaining("init: needs a newer version on m");
+                assertThat(createSomethingNew(cluster, now).err()).contains(REFUSAL);
+                assertThatThrownBy(() -> cluster.manager(first.name()).control().create(somethingNew()))
+                        .hasMessageContaining(REFUSAL);
                 rounds.live("managers-upgraded-again", () -> managers(cluster, now));
                 useSomethingNew(cluster, now);
                 rounds.live("agents-upgraded-again", () -> agents(cluster, now));
                 assertThat(cluster.cli(now).run("service", "scale", "new=2").exitCode()).isZero();
                 rounds.live("older-manager-shut-out", () -> shutOut(cluster, before, now));
             } catch (AssertionError | RuntimeException e) {
-                Path kept = Path.of("target", "it-logs", "RollingUpgradeIT").toAbsolutePath();
+                Path kept = Path.of("target", "it-logs", "RollingUpgradeIT", commit).toAbsolutePath();
                 cluster.logs().copyTo(kept);
                 throw new AssertionError(e.getMessage() + "\nLogs: " + kept + cluster.logs().tails(), e);
             }
         }
     }
 
-    private static CliResult createWithInit(LocalCluster cluster, Distribution build) {
-        return cluster.cli(build).run("service", "create", "--detach", "--init", "--name", "new", "redis:3.0.6");
+    private static CliResult createSomethingNew(LocalCluster cluster, Distribution build) {
+        return cluster.cli(build).run("service", "create", "--detach", "--oom-score-adj", "100", "--name", "new",
+                "redis:3.0.6");
     }
 
     /** As a program asks for it, which does not look whom it asks. */
-    private static ServiceSpec withInit() {
+    private static ServiceSpec somethingNew() {
         ServiceSpec.Builder spec = Specs.service("new", "redis:3.0.6", 1).toBuilder();
-        spec.getTaskBuilder().getContainerBuilder().setInit(true);
+        spec.getTaskBuilder().getContainerBuilder().setOomScoreAdj(100);
         return spec.build();
     }
 
     /** All agents are older yet. */
     private static void useSomethingNew(LocalCluster cluster, Distribution now) {
-        CliResult created = createWithInit(cluster, now);
+        CliResult created = createSomethingNew(cluster, now);
         assertThat(created.exitCode()).as(created.err()).isZero();
         await("the reason why the task waits").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
                 cluster.cli(now).run("service", "ps", "--no-trunc", "new").out())
                 .contains("3 nodes run an older agent"));
-        assertThat(cluster.control().cluster().getCluster().getFeatureLevel()).isEqualTo(2);
+        assertThat(cluster.control().cluster().getCluster().getFeatureLevel()).isEqualTo(NEW_LEVEL);
     }
 
     /** Its log and its snapshots have become those of the newer build. */

@@ -7,6 +7,7 @@ import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.RolloutState;
@@ -115,6 +116,21 @@ class RolesIT {
         cluster.cli().run("node", "promote", down.name()).succeeded();
         cluster.promoted(down);
         cluster.awaitComplete();
+    }
+
+    @Test
+    void aManagerThatIsPromotedBeforeItHearsOfItsDemotionJoinsAnew() {
+        ManagerNode late = cluster.follower();
+        String firstPeer = node(late.name()).getManager().getRaftPeerId();
+        MureCli mure = cluster.cli(cluster.awaitLeader().host());
+        late.process().pause();
+
+        mure.run("node", "demote", late.name()).succeeded();
+        assertThat(mure.run("node", "promote", late.name()).out()).contains("promoted to a manager");
+        late.process().resume();
+
+        cluster.awaitComplete();
+        assertThat(node(late.name()).getManager().getRaftPeerId()).isNotEqualTo(firstPeer);
     }
 
     @Test

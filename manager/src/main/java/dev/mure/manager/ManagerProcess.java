@@ -353,7 +353,7 @@ final class ManagerProcess {
         Deadline end = Deadline.in(DEPARTURE);
         while (!manager.departed().isDone() && !end.isOver()) {
             switch (standing(channels, others)) {
-                case WORKER -> {
+                case WORKER, PROMOTED -> {
                     return true;
                 }
                 case NOBODY -> {
@@ -371,21 +371,28 @@ final class ManagerProcess {
 
     /** What this node is for the other managers. */
     private enum Standing {
-        WORKER, NOBODY, UNKNOWN
+        WORKER,
+        /** Has yet to join: anew, if it was demoted and promoted before it asked. */
+        PROMOTED, NOBODY, UNKNOWN
     }
 
     private static Standing standing(ManagerChannels channels, List<String> others) {
         try {
             return Standby.ask(channels, others)
-                    .map(GetStandingResponse::getStanding)
-                    .filter(standing -> standing.getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER
-                            && !standing.getLeaving())
-                    .map(_ -> Standing.WORKER)
+                    .filter(answer -> !answer.getStanding().getLeaving())
+                    .map(ManagerProcess::standing)
                     .orElse(Standing.UNKNOWN);
         } catch (CannotStartException e) {
             log.debug("No worker either: {}", e.getMessage());
             return Standing.NOBODY;
         }
+    }
+
+    private static Standing standing(GetStandingResponse answer) {
+        if (answer.getStanding().getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER) {
+            return Standing.WORKER;
+        }
+        return answer.getManagerAwaited() ? Standing.PROMOTED : Standing.UNKNOWN;
     }
 
     /** The other managers, as far as they are known. */

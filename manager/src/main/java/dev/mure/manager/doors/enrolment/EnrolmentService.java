@@ -109,6 +109,8 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
                         .setStanding(WantedMembership.of(pending, nodeId).orElseThrow(() -> new Refusal(
                                 Refusal.Kind.NOT_FOUND, "node " + nodeId + " is not in the cluster")))
                         .addAllManagerAddresses(WantedMembership.managers(pending))
+                        .setManagerAwaited(
+                                !pending.isWorker(nodeId) && pending.node(nodeId).filter(Node::hasManager).isEmpty())
                         .build()),
                 LeaderForwarding.timeLeft()));
     }

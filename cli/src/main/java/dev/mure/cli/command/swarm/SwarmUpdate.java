@@ -12,10 +12,17 @@ import dev.mure.v1.RotateDataKeyRequest;
 import dev.mure.v1.RotateDataKeyResponse;
 import dev.mure.v1.SetAutolockRequest;
 import dev.mure.v1.SetAutolockResponse;
+import dev.mure.v1.SetTaskHistoryLimitRequest;
+import dev.mure.v1.SetTaskHistoryLimitResponse;
+import java.util.OptionalInt;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure swarm update}, in Docker's words. */
 final class SwarmUpdate implements Command {
+
+    private static final String HISTORY = "--task-history-limit";
+    private static final int LONGEST_HISTORY = 1_000;
+
     @Override
     public CommandSpec spec() {
         return FlagSpecs
@@ -24,18 +31,28 @@ final class SwarmUpdate implements Command {
                         "Whether managers must be unlocked after each start: --autolock=true or --autolock=false.")
                 .value("--cert-expiry", "DURATION",
                         "How long the next certificates of nodes are good, 1h to 2160h (default 2160h).")
-                .flag("--rotate-data-key", "Encrypt what the managers store with a new key from here on.").build();
+                .flag("--rotate-data-key", "Encrypt what the managers store with a new key from here on.")
+                .value(HISTORY, "N", "How many tasks of each slot are kept, with their logs, 0 to 1000 (default 5).")
+                .build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")) {
-            throw new WrongUsage("nothing to change: give --autolock, --cert-expiry or --rotate-data-key");
+        if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
+                && !flags.has(HISTORY)) {
+            throw new WrongUsage("nothing to change: give --autolock, --cert-expiry, --rotate-data-key or " + HISTORY);
         }
+        OptionalInt history =
+                flags.has(HISTORY) ? OptionalInt.of(flags.count(HISTORY, LONGEST_HISTORY)) : OptionalInt.empty();
         if (flags.has("--cert-expiry")) {
             CertificateLifetime.set(invocation);
+        }
+        if (history.isPresent()) {
+            invocation.client().call(SetTaskHistoryLimitRequest.newBuilder()
+                    .setRequest(invocation.newRequest(0)).setLimit(history.getAsInt()).build(),
+                    SetTaskHistoryLimitResponse.getDefaultInstance());
         }
         boolean unlockText = false;
         if (flags.has("--autolock")) {

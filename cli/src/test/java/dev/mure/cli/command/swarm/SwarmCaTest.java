@@ -8,8 +8,11 @@ import dev.mure.cli.context.Pem;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.Run;
 import dev.mure.cli.testing.TestWithManager;
+import dev.mure.features.FeatureLevel;
 import dev.mure.v1.AwaitedNode;
 import dev.mure.v1.GetRootResponse;
+import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.ManagerStatus;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.RootView;
@@ -17,6 +20,8 @@ import dev.mure.v1.RotateRootRequest;
 import dev.mure.v1.RotateRootResponse;
 import dev.mure.v1.SetCertificateLifetimeRequest;
 import dev.mure.v1.SetCertificateLifetimeResponse;
+import dev.mure.v1.SetTaskHistoryLimitRequest;
+import dev.mure.v1.SetTaskHistoryLimitResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -133,6 +138,21 @@ class SwarmCaTest extends TestWithManager {
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).contains(" is for --rotate only");
         assertThat(manager.requests()).isEmpty();
+    }
+
+    @Test
+    void setsHowManyTasksAreKept() throws IOException {
+        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.OWN))
+                .build());
+        manager.answer("SetTaskHistoryLimit", SetTaskHistoryLimitResponse.getDefaultInstance());
+        assertThat(mure("swarm", "update", "--cert-expiry", "48h", "--task-history-limit", "many").err())
+                .contains("--task-history-limit");
+        assertThat(manager.requests()).isEmpty();
+        assertThat(mure("swarm", "update", "--task-history-limit", "3"))
+                .isEqualTo(new Run(ExitCode.OK, "Swarm updated.\n", ""));
+        assertThat(SetTaskHistoryLimitRequest.parseFrom(manager.bodies("SetTaskHistoryLimit").getFirst()).getLimit())
+                .isEqualTo(3);
     }
 
     @Test

@@ -106,7 +106,7 @@ class SwarmUnlockTest extends TestWithManager {
         Run run = mure("swarm", "update");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err())
-                .startsWith("mure: nothing to change: give --autolock, --cert-expiry or --rotate-data-key");
+                .startsWith("mure: nothing to change: give --autolock, --cert-expiry, --rotate-data-key or");
         assertThat(manager.requests()).isEmpty();
     }
 }

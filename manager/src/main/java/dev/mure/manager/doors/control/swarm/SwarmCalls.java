@@ -38,9 +38,13 @@ public final class SwarmCalls implements ControlMethods.Subject {
                 .setCluster(
                         state.cluster().orElse(Cluster.getDefaultInstance()).toBuilder().clearTrust().clearEncryption())
                 .setLeaderId(leadership.leaderId().orElse(""))
+                .setAutolock(state.cluster().filter(cluster -> !cluster.getEncryption().getUnlockKey().isEmpty())
+                        .isPresent())
                 .setTerm(leadership.term())
                 .setStateDigest(request.getStateDigest() ? StateDigest.of(state) : ByteString.EMPTY)
                 .build());
+        methods.write(ControlGrpc.getSetTaskHistoryLimitMethod(),
+                request -> new SetTaskHistoryLimit(request.getLimit()));
         methods.answer(ControlGrpc.getGetSwarmStatusMethod(), status::look);
         methods.answer(ControlGrpc.getLeaveSwarmMethod(), request -> {
             departure.leave(request.getForce(), LeaderForwarding.timeLeft());

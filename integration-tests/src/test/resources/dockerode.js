@@ -50,6 +50,10 @@ async function main(socketPath) {
 
   await service.remove();
   console.log('removed');
+
+  const events = await docker.getEvents({since: 1, until: Math.ceil(Date.now() / 1000), filters: {service: [id]}});
+  const actions = Buffer.concat(await events.toArray()).toString().trim().split('\n').map(line => JSON.parse(line).Action);
+  console.log('events:', ...new Set(actions));
 }
 
 main(process.argv[2]).catch(e => {

@@ -26,6 +26,12 @@ service.update(image='steered:1')
 wait_for('steered:1')
 print('updated')
 
+# It has no word for a rollback, so programs send what was there before.
+service.reload()
+service.update(image=service.attrs['PreviousSpec']['TaskTemplate']['ContainerSpec']['Image'])
+wait_for('counting:1')
+print('back')
+
 service.remove()
 events = client.events(since=began, until=int(time.time()) + 1, filters={'service': 'python'}, decode=True)
 print('events:', *sorted({event['Action'] for event in events}))

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.async.ResultCallback;
 import com.github.dockerjava.api.model.ContainerSpec;
+import com.github.dockerjava.api.model.Event;
 import com.github.dockerjava.api.model.Frame;
 import com.github.dockerjava.api.model.Service;
 import com.github.dockerjava.api.model.ServiceModeConfig;
@@ -22,6 +23,7 @@ import dev.mure.v1.RolloutState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -68,6 +70,7 @@ class ClientLibrariesIT {
             service.awaitRunning(3, 2);
             assertThat(docker.inspectServiceCmd(id).exec().getSpec()).isEqualTo(first.getSpec());
             docker.removeServiceCmd(id).exec();
+            assertThat(actions(docker, id)).startsWith("create", "update").endsWith("remove");
         }
     }
 
@@ -81,6 +84,20 @@ class ClientLibrariesIT {
     private static long version(DockerClient docker, String id) {
         return Objects.requireNonNull(
                 Objects.requireNonNull(docker.inspectServiceCmd(id).exec().getVersion()).getIndex());
+    }
+
+    private static List<String> actions(DockerClient docker, String id) throws InterruptedException {
+        List<String> actions = new CopyOnWriteArrayList<>();
+        docker.eventsCmd().withSince("1").withUntil(Long.toString(Instant.now().getEpochSecond() + 1))
+                .withEventTypeFilter("service").exec(new ResultCallback.Adapter<Event>() {
+                    @Override
+                    public void onNext(Event event) {
+                        if (id.equals(Objects.requireNonNull(event.getActor()).getId())) {
+                            actions.add(event.getAction());
+                        }
+                    }
+                }).awaitCompletion(1, TimeUnit.MINUTES);
+        return actions;
     }
 
     private static List<String> lines(DockerClient docker, String id) throws InterruptedException {
@@ -110,6 +127,7 @@ class ClientLibrariesIT {
                         updated to steered:1
                         back at counting:1
                         removed
+                        events: create update remove
                         """);
     }
 
@@ -122,6 +140,7 @@ class ClientLibrariesIT {
                         created with {'Replicated': {'Replicas': 2}}
                         its tasks count: True
                         updated
+                        back
                         events: create remove update
                         """);
     }

@@ -8,10 +8,12 @@ import dev.mure.lab.CliResult;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
+import dev.mure.v1.RolloutState;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +34,10 @@ class DockerClientIT {
 
     /** At a manager that does not lead. */
     private static MureCli docker() {
-        ManagerNode manager = SHARED.get().follower();
+        return at(SHARED.get().follower());
+    }
+
+    private static MureCli at(ManagerNode manager) {
         return SHARED.get().cli().with("DOCKER_HOST", "unix://" + manager.dataDir().resolve("mure.sock"));
     }
 
@@ -59,6 +64,56 @@ class DockerClientIT {
         docker.type("docker service rm shop").succeeded();
         leader.process().start();
         cluster.awaitComplete();
+    }
+
+    @Test
+    @Tag("long")
+    void saysThatItsOwnManagerDiedWhileTheUpdateGoesOn() {
+        ManagerNode leader = SHARED.get().awaitLeader();
+        MureCli docker = at(leader);
+        ObservedService left = new ObservedService(SHARED.get(), "left");
+        docker.type("docker service create -d --replicas 2 --name left --update-monitor 1h steered:1").succeeded();
+        left.awaitRunning(1, 2);
+        CompletableFuture<CliResult> update =
+                CompletableFuture.supplyAsync(() -> docker.type("docker service update --image steered:2 left"));
+        left.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.runs(task));
+
+        leader.process().kill();
+
+        assertThat(update.join().exitCode()).isEqualTo(1);
+        assertThat(update.join().err()).contains("mure.sock");
+        left.awaitRunning(2, 2);
+    }
+
+    @Test
+    @Tag("long")
+    void waitsForMoreReplicasThoughAnEarlierUpdateIsComplete() {
+        MureCli docker = docker();
+        ObservedService grown = new ObservedService(SHARED.get(), "grown");
+        docker.type("docker service create -d --name grown --update-monitor 1s steered:1").succeeded();
+        grown.awaitRunning(1, 1);
+        docker.type("docker service update -d --image steered:2 grown").succeeded();
+        grown.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
+
+        assertThat(docker.type("docker service scale grown=3").succeeded()).contains("3 out of 3 tasks", "converged");
+    }
+
+    @Test
+    void printsTheLogsOfOtherNodesBeforeItSaysThatOneIsMissing() {
+        MureCli docker = docker();
+        docker.type("docker service create --detach --mode global --name counter counting:1").succeeded();
+        new ObservedService(SHARED.get(), "counter").awaitRunning(1, 3);
+        String logs = "docker service logs --tail 1 counter";
+        MureCli.awaiting("all have counted")
+                .untilAsserted(() -> assertThat(docker.type(logs).out()).contains("@m1", "@a1", "@a2"));
+
+        SHARED.get().agent("a1").kill();
+
+        CliResult read = docker.type(logs);
+        assertThat(read.out()).contains("@m1", "@a2");
+        assertThat(read.err()).contains("error from daemon in stream", "a1");
+        assertThat(read.exitCode()).isEqualTo(1);
+        docker.type("docker service rm counter").succeeded();
     }
 
     @Test

@@ -27,7 +27,7 @@ public final class EndpointDocument {
     }
 
     /** The addresses of a service by the ids of their networks, each with the length of the network's prefix. */
-    private static Map<String, String> virtualIps(String serviceId, List<NetworkView> networks) {
+    public static Map<String, String> virtualIps(String serviceId, List<NetworkView> networks) {
         Map<String, String> addresses = new TreeMap<>();
         for (NetworkView view : networks) {
             String subnet = view.getNetwork().getNetwork().getSubnet();

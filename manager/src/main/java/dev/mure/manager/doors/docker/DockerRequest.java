@@ -127,11 +127,16 @@ public record DockerRequest(String method, List<String> path, Map<String, String
                     throw DockerFault.of(e.getStatus());
                 }
             }
-            try {
-                Thread.sleep(PAUSE);
-            } catch (InterruptedException e) {
-                throw DockerFault.of(Statuses.interrupted().getStatus());
-            }
+            pause();
+        }
+    }
+
+    /** For a moment, before something is asked again. */
+    static void pause() throws DockerFault {
+        try {
+            Thread.sleep(PAUSE);
+        } catch (InterruptedException e) {
+            throw DockerFault.of(Statuses.interrupted().getStatus());
         }
     }
 

@@ -1,18 +1,22 @@
 package dev.mure.manager.doors.docker;
 
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
-/** What a client that waits for a service was told last of its tasks. Belongs to its connection, on which it asks for nothing else meanwhile. */
+/** What a client that waits was told last. Belongs to its connection, on which it asks the same over and over. */
 public final class LastShown {
 
-    private final AtomicReference<String> text = new AtomicReference<>("");
+    final Rendered service = new Rendered();
+    final Rendered tasks = new Rendered();
 
-    /** Whether it has been told just that already. */
-    boolean isStill(String now) {
-        return text.getAndSet(now).equals(now);
+    private final AtomicReference<@Nullable DockerAnswer> told = new AtomicReference<>();
+
+    /** Whether it has been told just that of its tasks already. */
+    boolean isStill(DockerAnswer now) {
+        return now.equals(told.getAndSet(now));
     }
 
     boolean isNothing() {
-        return text.get().isEmpty();
+        return told.get() == null;
     }
 }

@@ -18,8 +18,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -41,7 +43,7 @@ final class Logs {
                     GetServiceRequest.newBuilder().setService(request.id()).build())
                     .getService().getSpec().getTask().getContainer().getTty();
             return read(request, terminal);
-        }).add("GET", "tasks/*/logs", request -> read(request, false));
+        }).add("GET", "tasks/*/logs", request -> read(request, Tasks.find(request).getSpec().getContainer().getTty()));
     }
 
     /** @param terminal all comes as one output, without frames */
@@ -84,6 +86,7 @@ final class Logs {
     private static void pass(DockerRequest request, ReadLogsRequest wanted, Style style, DockerAnswer.Sink sink)
             throws IOException {
         Map<String, String> writers = new HashMap<>();
+        List<String> troubles = new ArrayList<>();
         try {
             Iterator<ReadLogsResponse> answers = ClientCalls.blockingServerStreamingCall(request.control(),
                     ControlGrpc.getReadLogsMethod(), CallOptions.DEFAULT, wanted);
@@ -100,8 +103,8 @@ final class Logs {
                     }
                     case TROUBLE -> {
                         // While it follows, what is missing may still come.
-                        if (!wanted.getRange().getFollow() && !style.terminal) {
-                            sink.write(frame(TROUBLE, answer.getTrouble().getBytes(StandardCharsets.UTF_8)));
+                        if (!wanted.getRange().getFollow()) {
+                            troubles.add(answer.getTrouble());
                         }
                     }
                     case KIND_NOT_SET -> {
@@ -109,10 +112,11 @@ final class Logs {
                 }
             }
         } catch (StatusRuntimeException e) {
-            if (!style.terminal) {
-                sink.write(frame(TROUBLE,
-                        String.valueOf(e.getStatus().getDescription()).getBytes(StandardCharsets.UTF_8)));
-            }
+            troubles.add(String.valueOf(e.getStatus().getDescription()));
+        }
+        // Clients read nothing after it, so it comes after the lines of all other nodes.
+        if (!troubles.isEmpty() && !style.terminal) {
+            sink.write(frame(TROUBLE, String.join("; ", troubles).getBytes(StandardCharsets.UTF_8)));
         }
     }
 
@@ -124,16 +128,13 @@ final class Logs {
 
     private static byte[] frame(LogLine line, String writer, Style style) {
         byte[] text = line.getText().toByteArray();
-        if (style.terminal) {
-            return text;
-        }
         String time = style.timestamps
                 ? TIME.format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())) + ' '
                 : "";
         String details = style.details ? details(line, writer) + ' ' : "";
         byte[] start = (time + details).getBytes(StandardCharsets.UTF_8);
-        return frame(line.getErrorOutput() ? ERROR_OUTPUT : OUTPUT,
-                ByteBuffer.allocate(start.length + text.length).put(start).put(text).array());
+        byte[] whole = ByteBuffer.allocate(start.length + text.length).put(start).put(text).array();
+        return style.terminal ? whole : frame(line.getErrorOutput() ? ERROR_OUTPUT : OUTPUT, whole);
     }
 
     /** Sorted by key, as clients expect them. */

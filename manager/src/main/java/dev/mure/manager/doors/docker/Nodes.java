@@ -11,6 +11,7 @@ import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.RemoveNodeRequest;
+import dev.mure.v1.RootView;
 import dev.mure.v1.UpdateNodeRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,14 +22,16 @@ import java.util.stream.Stream;
 final class Nodes {
 
     private final Requests requests;
+    /** Every client that waits for a service asks for the same. */
+    private final Rendered listed = new Rendered();
 
     Nodes(Requests requests) {
         this.requests = requests;
     }
 
     void addTo(Routes routes) {
-        routes.add("GET", "nodes", Nodes::list)
-                .add("GET", "nodes/*", request -> DockerAnswer.json(document(find(request))))
+        routes.add("GET", "nodes", this::list)
+                .add("GET", "nodes/*", Nodes::inspect)
                 .add("POST", "nodes/*/update", this::update)
                 .add("DELETE", "nodes/*", this::remove);
     }
@@ -37,10 +40,15 @@ final class Nodes {
         return request.call(ControlGrpc.getListNodesMethod(), ListNodesRequest.getDefaultInstance()).getNodesList();
     }
 
-    private static DockerAnswer list(DockerRequest request) throws DockerFault {
+    private DockerAnswer list(DockerRequest request) throws DockerFault {
         Filters filters = request.filters("id", "name", "label", "node.label", "role", "membership");
+        List<NodeView> nodes = all(request);
+        return listed.of(List.of(filters, nodes), () -> list(nodes, filters));
+    }
+
+    private static DockerAnswer list(List<NodeView> nodes, Filters filters) {
         List<Object> documents = new ArrayList<>();
-        for (NodeView view : all(request)) {
+        for (NodeView view : nodes) {
             Node node = view.getNode();
             if (filters.fit("id", node.getId()::startsWith) && filters.fit("name", node.getName()::startsWith)
                     && filters.fitLabels("node.label", node.getLabelsList()) && filters.of("label").isEmpty()
@@ -49,6 +57,16 @@ final class Nodes {
             }
         }
         return DockerAnswer.json(documents);
+    }
+
+    private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
+        Document document = document(find(request));
+        RootView root = Swarm.root(request);
+        // Until another root is in place a node may have either.
+        if (!root.getReplacing()) {
+            document.object("Description").put("TLSInfo", TlsInfo.of(root));
+        }
+        return DockerAnswer.json(document);
     }
 
     private static String role(Node node) {

@@ -9,6 +9,7 @@ import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -20,25 +21,30 @@ final class PatientAnswer {
 
     private static final Duration LONGEST = Duration.ofSeconds(1);
 
+    /** The client has just read the service here, for which a majority confirmed this manager's state. Once a round is enough. */
+    private static final long ANY_INDEX = 1;
+
     private PatientAnswer() {}
 
     /** Makes the answer of the moment. */
     interface Look {
-        String now(Consistency consistency) throws DockerFault;
+        DockerAnswer now(Consistency consistency) throws DockerFault;
     }
 
-    static String of(DockerRequest request, String service, Look look) throws DockerFault {
+    static DockerAnswer of(DockerRequest request, String service, Look look) throws DockerFault {
         if (request.lastShown().isNothing()) {
             return shown(request, look);
         }
         BlockingClientCall<WatchServiceRequest, ServiceProgress> watch =
                 ClientCalls.blockingV2ServerStreamingCall(request.control(), ControlGrpc.getWatchServiceMethod(),
-                        CallOptions.DEFAULT, WatchServiceRequest.newBuilder().setService(service).build());
+                        CallOptions.DEFAULT,
+                        WatchServiceRequest.newBuilder().setService(service).setMinIndex(ANY_INDEX).build());
         try {
             // The first tells how it is. What comes after that is a change since the look.
-            ServiceProgress _ = watch.read(LONGEST.toMillis(), TimeUnit.MILLISECONDS);
+            long index = watch.read(LONGEST.toMillis(), TimeUnit.MILLISECONDS).getIndex();
             // This manager's own state is as new as what it has just told.
-            String now = look.now(Consistency.CONSISTENCY_STALE);
+            DockerAnswer now = request.lastShown().tasks.of(List.of(index, request.query()),
+                    () -> look.now(Consistency.CONSISTENCY_STALE));
             if (!request.lastShown().isStill(now) || !isFollowed(watch)) {
                 return now;
             }
@@ -52,8 +58,8 @@ final class PatientAnswer {
         return shown(request, look);
     }
 
-    private static String shown(DockerRequest request, Look look) throws DockerFault {
-        String now = look.now(Consistency.CONSISTENCY_LINEARIZABLE);
+    private static DockerAnswer shown(DockerRequest request, Look look) throws DockerFault {
+        DockerAnswer now = look.now(Consistency.CONSISTENCY_LINEARIZABLE);
         boolean _ = request.lastShown().isStill(now);
         return now;
     }

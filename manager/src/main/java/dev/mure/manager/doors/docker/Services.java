@@ -1,6 +1,7 @@
 package dev.mure.manager.doors.docker;
 
 import dev.mure.docker.DockerText;
+import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.RandomName;
 import dev.mure.docker.RoundTrip;
@@ -91,6 +92,7 @@ final class Services {
             shown.clearRollout();
         }
         Document document = ServiceDocument.of(shown.build(), networks);
+        document.object("Spec").object("TaskTemplate").object("ContainerSpec").put("Isolation", "default");
         if (service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob()) {
             document.put("JobStatus", new Document()
                     .put("JobIteration", new Document().put("Index", service.getRevision()))
@@ -116,7 +118,14 @@ final class Services {
 
     private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
         ServiceView service = find(request, 0);
-        Document document = document(service, networks(request, List.of(service)));
+        List<NetworkView> networks = networks(request, List.of(service));
+        return request.lastShown().service.of(List.of(service, EndpointDocument.virtualIps(service.getId(), networks)),
+                () -> inspected(request, service, networks));
+    }
+
+    private static DockerAnswer inspected(DockerRequest request, ServiceView service, List<NetworkView> networks)
+            throws DockerFault {
+        Document document = document(service, networks);
         if (service.getRollbackTarget() != 0) {
             document.put("PreviousSpec", ServiceDocument.spec(shown(find(request, service.getRollbackTarget()))));
         }

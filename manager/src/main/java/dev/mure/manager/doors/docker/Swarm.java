@@ -9,6 +9,7 @@ import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetClusterRequest;
+import dev.mure.v1.GetClusterResponse;
 import dev.mure.v1.GetJoinTokenRequest;
 import dev.mure.v1.GetRootRequest;
 import dev.mure.v1.GetSwarmStatusRequest;
@@ -18,14 +19,12 @@ import dev.mure.v1.RotateJoinTokenRequest;
 import dev.mure.v1.RotateUnlockKeyRequest;
 import dev.mure.v1.SetAutolockRequest;
 import dev.mure.v1.SetCertificateLifetimeRequest;
-import java.util.Base64;
+import dev.mure.v1.SetTaskHistoryLimitRequest;
 import java.util.List;
 import java.util.Map;
 
 /** {@code docker swarm}: what is asked of one that is there. Who joins or leaves does so with {@code mure swarm}. */
 final class Swarm {
-
-    private static final int LINE = 64;
 
     private final Requests requests;
 
@@ -51,8 +50,6 @@ final class Swarm {
             document.put("JoinTokens", new Document()
                     .put("Worker", token(request, CertificateRole.CERTIFICATE_ROLE_WORKER))
                     .put("Manager", token(request, CertificateRole.CERTIFICATE_ROLE_MANAGER)));
-            document.object("Spec").put("EncryptionConfig",
-                    new Document().put("AutoLockManagers", !unlockKey(request).isEmpty()));
         } catch (DockerFault e) {
             if (e.status() != 403) {
                 throw e;
@@ -74,13 +71,14 @@ final class Swarm {
 
     /** What everybody may know of it. */
     static Document document(DockerRequest request) throws DockerFault {
-        Cluster cluster =
-                request.call(ControlGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance()).getCluster();
+        GetClusterResponse state =
+                request.call(ControlGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance());
+        Cluster cluster = state.getCluster();
         Duration lifetime = request
                 .call(ControlGrpc.getGetSwarmStatusMethod(),
                         GetSwarmStatusRequest.newBuilder().setOwnView(true).build())
                 .getCertificateLifetime();
-        RootView root = request.call(ControlGrpc.getGetRootMethod(), GetRootRequest.getDefaultInstance()).getRoot();
+        RootView root = root(request);
         return new Document()
                 .put("ID", cluster.getId())
                 .put("Version", new Document().put("Index", cluster.getMeta().getVersion()))
@@ -97,18 +95,16 @@ final class Swarm {
                         .put("CAConfig",
                                 new Document().put("NodeCertExpiry", DockerText.of(lifetime)))
                         .put("TaskDefaults", new Document())
-                        .put("EncryptionConfig", new Document().put("AutoLockManagers", false)))
-                .put("TLSInfo", new Document().put("TrustRoot", pem(root.getCertificate().toByteArray())))
+                        .put("EncryptionConfig", new Document().put("AutoLockManagers", state.getAutolock())))
+                .put("TLSInfo", TlsInfo.of(root))
                 .put("RootRotationInProgress", root.getReplacing())
                 .put("DefaultAddrPool", null)
                 .put("SubnetSize", 0)
                 .put("DataPathPort", 0);
     }
 
-    private static String pem(byte[] certificate) {
-        return "-----BEGIN CERTIFICATE-----\n"
-                + Base64.getMimeEncoder(LINE, new byte[]{'\n'}).encodeToString(certificate)
-                + "\n-----END CERTIFICATE-----\n";
+    static RootView root(DockerRequest request) throws DockerFault {
+        return request.call(ControlGrpc.getGetRootMethod(), GetRootRequest.getDefaultInstance()).getRoot();
     }
 
     private DockerAnswer update(DockerRequest request) throws DockerFault, InvalidFieldException {
@@ -118,11 +114,13 @@ final class Swarm {
         if (request.query().containsKey("version") && request.version("swarm") != cluster.getMeta().getVersion()) {
             throw new DockerFault(500, "rpc error: code = Unknown desc = update out of sequence");
         }
-        Fields history = spec.object("Orchestration");
-        if (history.has("TaskHistoryRetentionLimit")
-                && history.number("TaskHistoryRetentionLimit") != cluster.getTaskHistoryLimit()) {
-            throw new DockerFault(501,
-                    "the task history limit can't be changed: it is " + cluster.getTaskHistoryLimit());
+        Fields orchestration = spec.object("Orchestration");
+        long history = orchestration.has("TaskHistoryRetentionLimit")
+                ? orchestration.number("TaskHistoryRetentionLimit")
+                : cluster.getTaskHistoryLimit();
+        if (!spec.object("CAConfig").objects("ExternalCAs").isEmpty()) {
+            throw new DockerFault(501, "managers sign certificates themselves: for a root of your own use"
+                    + " 'mure swarm ca --rotate --ca-cert FILE --ca-key FILE'");
         }
         if (spec.object("CAConfig").number("ForceRotate") > 0) {
             throw new DockerFault(501, "another root certificate: use 'mure swarm ca --rotate'");
@@ -130,6 +128,12 @@ final class Swarm {
         long lifetime = spec.object("CAConfig").number("NodeCertExpiry");
         boolean autolock = spec.object("EncryptionConfig").isTrue("AutoLockManagers");
         // All of the request is read by now, so nothing is changed by half of one.
+        if (history != cluster.getTaskHistoryLimit()) {
+            request.call(ControlGrpc.getSetTaskHistoryLimitMethod(), SetTaskHistoryLimitRequest.newBuilder()
+                    .setRequest(requests.id())
+                    .setLimit(Math.clamp(history, Integer.MIN_VALUE, Integer.MAX_VALUE))
+                    .build());
+        }
         if (request.asksFor("rotateWorkerToken")) {
             rotateToken(request, CertificateRole.CERTIFICATE_ROLE_WORKER);
         }

@@ -5,7 +5,6 @@ import dev.mure.docker.RoundTrip;
 import dev.mure.docker.SpecDocument;
 import dev.mure.node.RandomId;
 import dev.mure.node.template.Document;
-import dev.mure.node.template.Json;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.Label;
@@ -46,12 +45,19 @@ final class Tasks {
         }
         List<String> services = filters.of("service");
         boolean waits = !filters.of("_up-to-date").isEmpty() && services.size() == 1;
-        return new DockerAnswer.Whole(200, DockerAnswer.JSON, waits
-                ? PatientAnswer.of(request, services.getFirst(), consistency -> text(request, filters, consistency))
-                : text(request, filters, Consistency.CONSISTENCY_LINEARIZABLE));
+        if (waits) {
+            return PatientAnswer.of(request, services.getFirst(), consistency -> list(request, filters, consistency));
+        }
+        DockerAnswer answer = list(request, filters, Consistency.CONSISTENCY_LINEARIZABLE);
+        // So 'docker stack rm --detach=false' asks for what is left, without any pause.
+        if (filters.values().keySet().equals(Set.of("label")) && request.lastShown().isStill(answer)) {
+            DockerRequest.pause();
+        }
+        return answer;
     }
 
-    private static String text(DockerRequest request, Filters filters, Consistency consistency) throws DockerFault {
+    private static DockerAnswer list(DockerRequest request, Filters filters, Consistency consistency)
+            throws DockerFault {
         ListTasksRequest.Builder wanted = ListTasksRequest.newBuilder()
                 .setConsistency(consistency)
                 .addAllIds(filters.of("id"))
@@ -61,11 +67,11 @@ final class Tasks {
         filters.of("desired-state").forEach(state -> wanted.addAllDesiredStates(states(state)));
         List<TaskView> tasks = tasks(request, wanted, filters.of("service"));
         KnownServices services = KnownServices.of(request, tasks, consistency);
-        return Json.compact(documents(request, services, tasks.stream()
+        return DockerAnswer.json(documents(request, services, tasks.stream()
                 .filter(task -> filters.fit("service", word -> isOf(task, word))
                         && filters.fitLabels("label", services.labels(task))
                         && filters.fit("_up-to-date", wish -> wish.equals("true") == task.getUpToDate()))
-                .toList())) + '\n';
+                .toList()));
     }
 
     /** Of services that are named by their ids no others are looked at. One that was removed still has tasks, but is known by them alone. */
@@ -96,7 +102,7 @@ final class Tasks {
                 .toList();
     }
 
-    private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
+    static TaskView find(DockerRequest request) throws DockerFault {
         List<TaskView> found = request.call(ControlGrpc.getListTasksMethod(),
                 ListTasksRequest.newBuilder().addIds(request.id()).setWithSpec(true).build()).getTasksList();
         if (found.size() != 1) {
@@ -105,6 +111,11 @@ final class Tasks {
                     : new DockerFault(400,
                             "task " + request.id() + " is ambiguous (" + found.size() + " matches found)");
         }
+        return found.getFirst();
+    }
+
+    private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
+        List<TaskView> found = List.of(find(request));
         return DockerAnswer
                 .json(documents(request, KnownServices.of(request, found, Consistency.CONSISTENCY_LINEARIZABLE), found)
                         .getFirst());

@@ -20,6 +20,9 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.SetNodeState;
 import dev.mure.v1.Task;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -201,6 +204,66 @@ class DockerDoorTest extends OpenDoor {
         }
     }
 
+    /** As {@code docker stack rm --detach=false} asks. */
+    @Test
+    void slowsAClientDownThatWaitsForTheEndOfAStack() throws IOException {
+        String labels = "\"Labels\":{\"com.docker.stack.namespace\":\"shop\"},";
+        send("POST", "/services/create", WEB.replace("\"Env\"", labels + "\"Env\""));
+        manager.state.apply(Mutation.newBuilder().setCreateTask(
+                Task.newBuilder().setId("t1").setServiceId(revision().getServiceId()).setSlot(1).setRevision(1))
+                .build());
+        send("DELETE", "/services/web", "");
+        String tasks = "/tasks?filters=%7B%22label%22%3A%5B%22com.docker.stack.namespace%3Dshop%22%5D%7D";
+        try (RawHttp client = new RawHttp(unix())) {
+            String first = client.get(tasks).text();
+            long asked = System.nanoTime();
+
+            assertThat(client.get(tasks).text()).isEqualTo(first).contains("\"ID\":\"t1\"");
+            assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThanOrEqualTo(Duration.ofMillis(199));
+        }
+    }
+
+    @Test
+    void showsEachChangeToAClientThatKeepsItsConnection() throws IOException {
+        send("POST", "/services/create", WEB);
+        create("other");
+        try (RawHttp client = new RawHttp(unix())) {
+            assertThat(client.get("/nodes").text()).doesNotContain("\"n1\"");
+            assertThat(client.get("/services/web").text()).contains("web:1");
+            updateTo("web:2");
+            registrySays("");
+
+            assertThat(client.get("/services/web").text()).contains("web:2");
+            assertThat(client.get("/services/other").text()).doesNotContain("web:2");
+            assertThat(client.get("/nodes").text()).contains("\"n1\"");
+            assertThat(client.get("/nodes?filters=%7B%22id%22%3A%5B%22x%22%5D%7D").text()).isEqualTo("[]\n");
+        }
+    }
+
+    @Test
+    void warnsOfWhatHasNoEffect() throws IOException {
+        assertThat(send("POST", "/services/create", WEB.replace("\"Env\"", "\"OpenStdin\":true,\"Env\"")).text())
+                .endsWith("\"Warnings\":[\"TaskTemplate.ContainerSpec.OpenStdin has no effect here\"]}\n");
+    }
+
+    /** Clients ask before they create a service with {@code --network host}. */
+    @Test
+    void knowsTheNetworkOfTheHost() throws IOException {
+        assertThat(get("/networks/host?scope=swarm").getAsJsonObject().get("Id").getAsString()).isEqualTo("host");
+    }
+
+    @Test
+    void tellsEverybodyHowTheSwarmWasSet() throws IOException {
+        assertThat(send("POST", "/swarm/update", """
+                {"Orchestration":{"TaskHistoryRetentionLimit":3},"EncryptionConfig":{"AutoLockManagers":true}}""")
+                .text())
+                .isEmpty();
+        try (RawHttp reader = as(READER)) {
+            assertThat(reader.get("/info").text()).contains("\"TaskHistoryRetentionLimit\":3",
+                    "\"AutoLockManagers\":true");
+        }
+    }
+
     @Test
     void keepsSecretsToItselfAndShowsConfigs() throws IOException {
         String body = "{\"Name\":\"x\",\"Labels\":{},\"Data\":\"aGVsbG8=\"}";
@@ -268,6 +331,9 @@ class DockerDoorTest extends OpenDoor {
             POST | /services/web/update        | {}                            | 400 | invalid service version ''
             GET  | /services?filters=%zz       |                               | 400 | {"message":
             POST | /swarm/update?rotateWorkerToken=true | {"CAConfig":{"ForceRotate":1}} | 501 | use 'mure swarm ca --rotate'
+            POST | /swarm/update               | {"CAConfig":{"ExternalCAs":[{}]}} | 501 | managers sign certificates themselves
+            POST | /swarm/update               | {"Orchestration":{"TaskHistoryRetentionLimit":4294967299}} | 400 | must be from 0 to 1000
+            GET  | /tasks/none/logs?stdout=1   |                               | 404 | task none not found
             GET  | /containers/web/json        |                               | 404 | no such container: web
             GET  | /containers/json            |                               | 501 | ask the engine of a node
             POST | /containers/create          | {}                            | 501 | ask the engine of a node
@@ -335,6 +401,26 @@ class DockerDoorTest extends OpenDoor {
             assertThat(refused.status()).isEqualTo(403);
             assertThat(refused.text()).contains("read-only operator bob");
         }
+    }
+
+    @Test
+    void takesNoHugeBody() throws IOException {
+        assertThat(send("POST", "/services/create", WEB + " ".repeat(3 << 20)).text())
+                .startsWith("{\"message\":\"").contains("the request body has more than");
+        assertThat(get("/services").getAsJsonArray()).isEmpty();
+    }
+
+    /** What has come is a whole spec, but more was announced. */
+    @Test
+    void takesNoHalfOfARequest() throws IOException {
+        try (SocketChannel client = SocketChannel.open(unix())) {
+            client.write(ByteBuffer.wrap(utf8("POST /services/create HTTP/1.1\r\nHost: localhost\r\n"
+                    + "Content-Type: application/json\r\nContent-Length: " + 2 * WEB.length() + "\r\n\r\n" + WEB)));
+            client.shutdownOutput();
+            assertThat(Channels.newInputStream(client)).asString(StandardCharsets.UTF_8)
+                    .contains("{\"message\":\"", "the request body broke off");
+        }
+        assertThat(get("/services").getAsJsonArray()).isEmpty();
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mure.it.cluster.Commands;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.LocalCluster;
@@ -104,7 +105,7 @@ class DockerClientIT {
         docker.type("docker service create --detach --mode global --name counter counting:1").succeeded();
         new ObservedService(SHARED.get(), "counter").awaitRunning(1, 3);
         String logs = "docker service logs --tail 1 counter";
-        MureCli.awaiting("all have counted")
+        Commands.awaiting("all have counted")
                 .untilAsserted(() -> assertThat(docker.type(logs).out()).contains("@m1", "@a1", "@a2"));
 
         SHARED.get().agent("a1").kill();

@@ -1,51 +1,193 @@
 package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mure.it.docker.DockerEngine;
+import dev.mure.it.docker.MachineImages;
+import dev.mure.it.golden.Exchange;
+import dev.mure.it.golden.GoldenText;
+import dev.mure.it.golden.SwarmTranscript;
+import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.ServiceView;
+import dev.mure.v1.Task;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
-/** What a swarm of Docker 28.2 answered to the docker command, a manager of Mure answers too. */
+/**
+ * What a swarm of Docker answered to the docker command, Mure answers too: with three managers and two workers as there, each on a host of its own
+ * with an engine. The transcript comes last, for it changes the cluster.
+ */
+@Tag("long")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DockerTranscriptIT {
 
-    private static final Path TRANSCRIPT = Path.of("src/test/resources/docker-transcript.txt");
+    private static final List<String> NODES = List.of("m1", "m2", "m3", "w4", "w5");
+    private static final EngineHosts HOSTS = new EngineHosts(NODES.toArray(String[]::new));
+    private static final SwarmTranscript TRANSCRIPT = SwarmTranscript.load();
+    private static final Pattern SWARM_IN_INFO = Pattern.compile("(?m)^ Swarm: .*\n(  .*\n)*");
+    private static final String STACK = """
+            version: "3.8"
+            services:
+              web: {image: "redis:3.0.6", configs: [cfg], deploy: {replicas: 2}}
+              db: {image: "redis:3.0.7", networks: [back]}
+            networks: {back: {}}
+            configs: {cfg: {file: ./f.txt}}
+            """;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 0), HOSTS::runtime, HOSTS::network);
 
-    @Test
-    void isTheSameButForIdsAndTimes() throws IOException {
-        assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
-        MureCli docker = SHARED.get().cli()
-                .with("DOCKER_HOST", "unix://" + SHARED.get().follower().dataDir().resolve("mure.sock"));
-        String expected = Files.readString(TRANSCRIPT);
-        List<String> commands = Arrays.stream(expected.split("\n"))
-                .filter(line -> line.startsWith("$ "))
-                .map(line -> line.substring(2))
-                .toList();
-        assertThat(commands.stream().map(command -> "$ " + command + "\n" + answer(docker.type(command)))
-                .collect(Collectors.joining())).isEqualTo(expected);
+    private final LocalCluster cluster = SHARED.get();
+    private final MureCli docker = at(cluster.manager("m1").dataDir().resolve("docker.sock"));
+
+    @TempDir
+    Path folder;
+
+    @BeforeAll
+    static void startAgents() {
+        assumeTrue(SHARED.get().cli().type("docker --version").out().startsWith("Docker version 28."),
+                "other clients than 28, which was recorded, have other words");
+        for (String node : NODES) {
+            MachineImages.makeBusybox(HOSTS.engine(node).api());
+            HOSTS.shareMounts(node);
+            SHARED.get().join(node);
+        }
     }
 
-    private static String answer(CliResult result) {
-        return (result.out() + result.err()).lines()
-                .filter(line -> !line.isBlank())
-                .map(line -> line.replaceAll("\\b[a-z0-9]{25}\\b", "ID")
-                        .replaceAll("\\d{4}-\\d\\d-\\d\\d[T ][\\d:.]+( \\+0000 utc|Z)", "TIME")
-                        .replaceAll("(Less than a|About a|\\d+) seconds? ago", "AGO")
-                        .replaceAll("\"Index\": \\d+", "\"Index\": N")
-                        .replaceAll("\\s+", " ")
-                        .stripTrailing() + "\n")
-                .collect(Collectors.joining()) + "[exit " + result.exitCode() + "]\n";
+    private MureCli at(Path socket) {
+        return cluster.cli().with("DOCKER_HOST", "unix://" + socket);
+    }
+
+    @Test
+    @Order(1)
+    void runsTheTutorialAsItIsWritten() {
+        String inspect = "docker service inspect --pretty redis";
+        assertThat(docker.type("docker service create --replicas 3 --name redis --update-delay 10s redis:3.0.6")
+                .succeeded()).endsWith(" converged\n");
+        tutorial("inspect-created").assertMatches(docker.type(inspect).succeeded());
+        tutorial("ps-created").assertMatchesTable(docker.type("docker service ps redis").succeeded());
+
+        assertThat(docker.type("docker service update --image redis:3.0.7 redis").succeeded())
+                .startsWith("redis\n");
+        new ObservedService(cluster, "redis").awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
+        tutorial("inspect-completed").assertMatches(docker.type(inspect).succeeded());
+        assertThat(docker.type("docker service update redis").succeeded()).startsWith("redis\n");
+        tutorial("ps-updated").assertMatchesTable(docker.type("docker service ps redis").succeeded());
+        cluster.clear();
+    }
+
+    /** The tutorial shows a line that Docker's client prints no more. */
+    private static GoldenText tutorial(String step) {
+        return GoldenText.load("tutorial/" + step + ".txt").without(" Strategy:\tSpread");
+    }
+
+    /** Traefik goes by the addresses of tasks and nodes, dashboards by the labels of containers. */
+    @Test
+    @Order(2)
+    void tellsProxiesAndDashboardsWhereTasksAre() {
+        docker.piping(
+                "services: {web: {image: 'redis:3.0.6', deploy: {placement: {constraints: [node.hostname==m1]}}}}")
+                .type("docker stack deploy --detach -c - seen").succeeded();
+        Task task = new ObservedService(cluster, "seen_web").awaitTask("it runs", ObservedService::runs);
+        String container = task.getStatus().getContainer().getId();
+
+        assertThat(inspect(task.getId(), "{{range .NetworksAttachments}}{{.Network.Spec.Name}} {{.Addresses}}{{end}}"))
+                .startsWith("seen_default ["
+                        + inspect(container, "{{.NetworkSettings.Networks.seen_default.IPAddress}}") + "/");
+        assertThat(inspect("w4", "{{.Status.Addr}}")).isEqualTo(HOSTS.network().host("w4").address());
+        assertThat(inspect(container, "{{.Config.Labels}}"))
+                .contains("com.docker.stack.namespace:seen", "com.docker.swarm.task.id:" + task.getId());
+
+        docker.type("docker stack rm --detach=false seen").succeeded();
+        assertThat(cluster.control().tasks()).isEmpty();
+    }
+
+    private String inspect(String what, String format) {
+        return docker.type("docker inspect --format '" + format + "' " + what).succeeded().strip();
+    }
+
+    @Test
+    @Order(3)
+    void answersAsTheRecordedSwarmDid() throws IOException {
+        Files.writeString(folder.resolve("f.txt"), "hello\n");
+        assertThat(TRANSCRIPT.exchanges()).hasSize(75);
+        for (Exchange recorded : TRANSCRIPT.exchanges()) {
+            prepare(recorded);
+            if (recorded.onlyLooks()) {
+                MureCli.awaiting(recorded.command()).untilAsserted(() -> compare(recorded));
+            } else {
+                compare(recorded);
+            }
+        }
+        // With m3, which was demoted and promoted.
+        cluster.awaitComplete();
+    }
+
+    /** What was done or waited for between the recorded commands. */
+    private void prepare(Exchange next) throws IOException {
+        if (next.is("service (scale|update|rollback) .*redis(=5)?|service inspect redis --format .*")) {
+            await("redis has come to rest").atMost(LocalCluster.SETTLE_LIMIT)
+                    .until(() -> cluster.control().service("redis"), DockerTranscriptIT::rests);
+        } else if (next.is("service ps --no-trunc redis")) {
+            MureCli.awaiting("its first revision is one to go back to").untilAsserted(
+                    () -> assertThat(cluster.cli().run("service", "history", "redis").out()).contains("stable"));
+        } else if (next.is("stack deploy .*")) {
+            Path file = folder.resolve("stack.yml");
+            Files.writeString(file, Files.exists(file) ? STACK.replace("3.0.6", "3.0.7") : STACK);
+        }
+    }
+
+    private static boolean rests(ServiceView service) {
+        return switch (service.getRollout().getState()) {
+            case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> false;
+            case ROLLOUT_STATE_PAUSED -> true;
+            default -> service.getRunningTasks() == service.getDesiredTasks();
+        };
+    }
+
+    private void compare(Exchange recorded) {
+        Exchange typed = type(docker, recorded.command());
+        assertThat(typed.masked()).as("$ %s%n%s", typed.command(), typed.output())
+                .isEqualTo(TRANSCRIPT.expected(onThisMachine(recorded)));
+    }
+
+    /** What the recorded engine said of itself and its machine is replaced by what this one says when it is asked directly. */
+    private Exchange onThisMachine(Exchange recorded) {
+        if (!recorded.is("version|info")) {
+            return recorded;
+        }
+        String own = type(at(HOSTS.engine("m1").socket()), recorded.command()).output();
+        Matcher swarm = SWARM_IN_INFO.matcher(recorded.output());
+        return recorded.with(swarm.find() ? SWARM_IN_INFO.matcher(own).replaceFirst(swarm.group()) : own);
+    }
+
+    private Exchange type(MureCli user, String command) {
+        // Commands were recorded without their quotes.
+        CliResult result = user.type("cd " + folder + " && " + command.replaceAll("\\{\\{.*}}", "'$0'") + " 2>&1");
+        return new Exchange(command, result.out(), result.exitCode());
+    }
+
+    @Test
+    void differsOnlyWhereTheManualSaysSo() throws IOException {
+        assertThat(Files.readString(Path.of("../docs/docker.md"))).contains(
+                TRANSCRIPT.differences().stream().flatMap(difference -> difference.inManual().stream()).toList());
     }
 }

@@ -108,6 +108,12 @@ public final class NamespaceNetwork implements Network {
                 OWN_FILES, "sh", files(node).toString()));
     }
 
+    /** From now on what is started on a host has the mounts of that process there, and none of its own. */
+    public void shareMounts(String node, long pid) {
+        hosts.put(node,
+                new Host(host(node).address(), List.of("nsenter", "--target=" + pid, "--net", "--mount", "--wd")));
+    }
+
     /** Something of a host that has to end before the hosts go. */
     public void endsWith(Runnable end) {
         ends.add(end);

@@ -73,7 +73,7 @@ public final class DockerEngine implements AutoCloseable {
         if (program().isEmpty()) {
             return Optional.of("dockerd is not installed");
         }
-        if (RedisImages.program().isEmpty()) {
+        if (MachineImages.redis().isEmpty()) {
             return Optional.of("redis-server, which the images are made of, is not installed");
         }
         return Optional.empty();
@@ -111,7 +111,7 @@ public final class DockerEngine implements AutoCloseable {
                 throw new IllegalStateException(
                         "the first dockerd in the PATH is too old: API " + wanted + " is asked for");
             }
-            RedisImages.make(engine.api());
+            MachineImages.makeRedis(engine.api());
             return engine;
         } catch (Throwable e) {
             engine.close();
@@ -136,6 +136,11 @@ public final class DockerEngine implements AutoCloseable {
     /** What it was asked to do, in order; nothing is known of the engine that {@code DOCKER_HOST} names. */
     public List<EngineCall> calls() {
         return daemon == null ? List.of() : daemon.calls();
+    }
+
+    /** Of one that we started. */
+    public long pid() {
+        return Objects.requireNonNull(daemon).process.pid();
     }
 
     /** SIGKILL, to one that we started; returns when it is dead. */

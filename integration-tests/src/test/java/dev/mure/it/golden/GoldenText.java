@@ -25,7 +25,7 @@ public final class GoldenText {
             "id", "[0-9a-z]{25}",
             "short-id", "[0-9a-z]{12}",
             "age", "(?:[Ll]ess than a second|1 second|[0-9]+ seconds|[Aa]bout a minute|[0-9]+ minutes)",
-            "node", "[am][1-9]",
+            "node", "[amw][1-9]",
             "manager-status", "(?:Leader|Reachable)",
             "version", "[0-9][0-9A-Za-z.+~-]*"));
 
@@ -39,12 +39,21 @@ public final class GoldenText {
 
     /** A resource beside this class. */
     public static GoldenText load(String name) {
+        return new GoldenText(name, read(name).lines().toList());
+    }
+
+    static String read(String name) {
         try (InputStream in = GoldenText.class.getResourceAsStream(name)) {
             assertThat(in).as("golden text %s", name).isNotNull();
-            return new GoldenText(name, new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** The same with a line less. */
+    public GoldenText without(String line) {
+        return new GoldenText(name, lines.stream().filter(other -> !other.equals(line)).toList());
     }
 
     /** Fails unless the output is this text. */

@@ -40,11 +40,16 @@ public final class EngineHosts {
         return new AgentRuntime.Engines(sockets);
     }
 
+    /** Lets an agent that is started from now on mount what its engine sees, as secrets need it. That engine must stay. */
+    public void shareMounts(String agent) {
+        Objects.requireNonNull(network).shareMounts(agent, engine(agent).pid());
+    }
+
     public Network network() {
         return Objects.requireNonNull(network);
     }
 
-    DockerEngine engine(String agent) {
+    public DockerEngine engine(String agent) {
         return Objects.requireNonNull(engines.get(agent));
     }
 }

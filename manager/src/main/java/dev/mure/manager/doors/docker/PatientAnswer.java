@@ -21,7 +21,7 @@ final class PatientAnswer {
 
     private static final Duration LONGEST = Duration.ofSeconds(1);
 
-    /** The client has just read the service here, for which a majority confirmed this manager's state. Once a round is enough. */
+    /** The client has just read the service here, for which a majority confirmed this manager's state. */
     private static final long ANY_INDEX = 1;
 
     private PatientAnswer() {}

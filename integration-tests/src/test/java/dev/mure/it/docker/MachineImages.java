@@ -14,25 +14,25 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Makes {@code redis:3.0.6}, {@code redis:3.0.7} and {@code redis:bad} from the machine's own {@code redis-server} and its
- * libraries, since no registry is asked. The tags are those of the tutorial and say nothing about the program's version.
+ * Makes images from the machine's own programs and their libraries, since no registry is asked. The tags are those of the tutorial and say
+ * nothing about a program's version.
  */
-final class RedisImages {
+public final class MachineImages {
 
     private static final Pattern LIBRARY = Pattern.compile("(/[^ ]+) \\(0x");
     private static final String PROGRAM = "/usr/bin/redis-server";
     /** Comes with it. */
     private static final String CLIENT = "/usr/bin/redis-cli";
 
-    private RedisImages() {}
+    private MachineImages() {}
 
-    /** The program to make images from; empty when it is not installed. */
-    static Optional<Path> program() {
+    /** The program that most are made from; empty when it is not installed. */
+    static Optional<Path> redis() {
         return Optional.of(Path.of(PROGRAM)).filter(Files::isExecutable);
     }
 
-    /** Makes those that the engine does not have. */
-    static void make(EngineApi engine) {
+    /** Makes {@code redis:3.0.6}, {@code redis:3.0.7} and {@code redis:bad}, unless the engine has them. */
+    static void makeRedis(EngineApi engine) {
         // Other containers may ask it, too.
         List<String> serve = List.of(PROGRAM, "--save", "", "--loglevel", "warning", "--protected-mode", "no");
         image(engine, "3.0.6", serve);
@@ -41,16 +41,22 @@ final class RedisImages {
         image(engine, "bad", List.of(PROGRAM, "--no-such-setting", "1"));
     }
 
+    /** Makes {@code bb:1}, which sleeps, and has {@code /bin/echo}. */
+    public static void makeBusybox(EngineApi engine) {
+        engine.importImage("bb", "1", archive("1", "/bin/busybox", "/bin/echo"),
+                List.of("/bin/busybox", "sh", "-c", "trap exit TERM; /bin/busybox sleep 3600 & wait"), 80);
+    }
+
     private static void image(EngineApi engine, String tag, List<String> command) {
         if (!engine.hasImage("redis:" + tag)) {
-            engine.importImage("redis", tag, archive(tag), command, 6379);
+            engine.importImage("redis", tag, archive(tag, PROGRAM, CLIENT), command, 6379);
         }
     }
 
-    private static ByteString archive(String tag) {
+    private static ByteString archive(String tag, String... programs) {
         try (TestFolder folder = TestFolder.create()) {
             Path root = folder.folder("root");
-            for (String program : List.of(PROGRAM, CLIENT)) {
+            for (String program : programs) {
                 copy(Path.of(program), root);
                 for (Path library : libraries(program)) {
                     copy(library, root);

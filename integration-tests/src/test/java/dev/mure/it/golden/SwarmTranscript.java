@@ -1,0 +1,54 @@
+package dev.mure.it.golden;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a swarm of Docker answered to its client, as it was recorded, and where Mure is known to answer otherwise. Its managers h1 to h3 are m1 to
+ * m3 here, its workers h4 and h5 are w4 and w5.
+ */
+public record SwarmTranscript(List<Exchange> exchanges, List<Difference> differences) {
+
+    private static final Pattern EXCHANGE = Pattern.compile("(?ms)^\\$ (.*?)\n(.*?)^\\[exit (\\d+)]");
+
+    /** A paragraph of {@code differences.txt}, which says how it is read. */
+    public record Difference(List<String> inManual, List<String> commands, Pattern recorded, String instead) {
+
+        private static Difference parse(String paragraph) {
+            String recorded = marked(paragraph, "- ")
+                    .map(line -> line.equals("...") ? "(?:.*\n)*?" : Pattern.quote(line + "\n"))
+                    .collect(Collectors.joining("", "(?m)^", ""));
+            return new Difference(marked(paragraph, "> ").toList(), marked(paragraph, "$ ").toList(),
+                    Pattern.compile(recorded), Exchange.text(marked(paragraph, "+ ")));
+        }
+
+        private static Stream<String> marked(String paragraph, String mark) {
+            return paragraph.lines().filter(line -> line.startsWith(mark)).map(line -> line.substring(mark.length()));
+        }
+    }
+
+    public static SwarmTranscript load() {
+        String recorded = GoldenText.read("swarm/transcript.txt")
+                .replaceAll("\\bh([1-3])\\b", "m$1")
+                .replaceAll("\\bh([45])\\b", "w$1");
+        return new SwarmTranscript(
+                EXCHANGE.matcher(recorded).results()
+                        .map(found -> new Exchange(found.group(1), found.group(2), Integer.parseInt(found.group(3))))
+                        .toList(),
+                Stream.of(GoldenText.read("swarm/differences.txt").split("\n\n")).map(Difference::parse).toList());
+    }
+
+    /** What Mure has to answer where Docker answered so, {@linkplain Exchange#masked masked}. */
+    public String expected(Exchange recorded) {
+        String text = recorded.masked();
+        for (Difference difference : differences) {
+            if (difference.commands.contains(recorded.command())) {
+                text = difference.recorded.matcher(text).replaceFirst(Matcher.quoteReplacement(difference.instead));
+            }
+        }
+        return text;
+    }
+}

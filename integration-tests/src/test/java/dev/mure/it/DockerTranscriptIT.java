@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mure.it.cluster.Commands;
 import dev.mure.it.docker.MachineImages;
 import dev.mure.it.golden.Exchange;
 import dev.mure.it.golden.GoldenText;
@@ -132,7 +133,7 @@ class DockerTranscriptIT {
         for (Exchange recorded : TRANSCRIPT.exchanges()) {
             prepare(recorded);
             if (recorded.onlyLooks()) {
-                MureCli.awaiting(recorded.command()).untilAsserted(() -> compare(recorded));
+                Commands.awaiting(recorded.command()).untilAsserted(() -> compare(recorded));
             } else {
                 compare(recorded);
             }
@@ -147,7 +148,7 @@ class DockerTranscriptIT {
             await("redis has come to rest").atMost(LocalCluster.SETTLE_LIMIT)
                     .until(() -> cluster.control().service("redis"), DockerTranscriptIT::rests);
         } else if (next.is("service ps --no-trunc redis")) {
-            MureCli.awaiting("its first revision is one to go back to").untilAsserted(
+            Commands.awaiting("its first revision is one to go back to").untilAsserted(
                     () -> assertThat(cluster.cli().run("service", "history", "redis").out()).contains("stable"));
         } else if (next.is("stack deploy .*")) {
             Path file = folder.resolve("stack.yml");

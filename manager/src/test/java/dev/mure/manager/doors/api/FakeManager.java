@@ -14,6 +14,7 @@ import dev.mure.manager.doors.control.object.NetworkCalls;
 import dev.mure.manager.doors.control.object.VolumeCalls;
 import dev.mure.manager.doors.control.service.ServiceCalls;
 import dev.mure.manager.doors.control.service.ServiceWatches;
+import dev.mure.manager.doors.control.stack.StackCalls;
 import dev.mure.manager.doors.control.swarm.DescribeSwarm;
 import dev.mure.manager.doors.control.swarm.SwarmCalls;
 import dev.mure.manager.doors.control.trust.ClientCertificates;
@@ -260,6 +261,7 @@ public final class FakeManager implements AutoCloseable {
         AgentStreams streams = new AgentStreams(id, state, this::ask, ids);
         ServerServiceDefinition control = ControlMethods.of(decisions, reads,
                 new ServiceCalls(decisions, reads, ids, state::nowMillis, watches, this::ask),
+                new StackCalls(decisions, reads, ids, state::nowMillis, this::ask),
                 new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state),
                 new NodeCalls(decisions, new NodeViews(id, leadership, link, quorum), leadership, membership, leave),
                 new SwarmCalls(reads, leadership, leave, new DescribeSwarm(link,

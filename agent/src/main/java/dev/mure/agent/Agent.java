@@ -323,6 +323,7 @@ final class Agent {
                 .setEngineVersion(found.version())
                 .addAllUnsupported(found.support().unsupported())
                 .addAllIgnored(found.support().ignored())
+                .setSwarmNodeId(found.swarmNodeId())
                 .setPortsAtStart(found.portsAtStart())
                 .addAllGenericResources(found.resources())
                 .setImageCleanupPercent(found.data().isEmpty() ? 0 : imageLimit));

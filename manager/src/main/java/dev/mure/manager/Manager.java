@@ -3,6 +3,7 @@ package dev.mure.manager;
 import dev.mure.manager.doors.control.ControlMethods;
 import dev.mure.manager.doors.control.ExplainCalls;
 import dev.mure.manager.doors.control.StreamCalls;
+import dev.mure.manager.doors.control.arrival.ImportCalls;
 import dev.mure.manager.doors.control.event.EventWatches;
 import dev.mure.manager.doors.control.node.Departure;
 import dev.mure.manager.doors.control.node.LeaveSwarm;
@@ -172,6 +173,7 @@ final class Manager {
         ServerServiceDefinition control = ServerInterceptors.intercept(forwarding(calls, leader, ControlMethods.of(
                 decisions, reads,
                 new ServiceCalls(decisions, reads, ids, state::nowMillis, watches, agents),
+                new ImportCalls(ids, state::nowMillis),
                 new StackCalls(decisions, reads, ids, state::nowMillis, agents),
                 new FileCalls(ids),
                 new VolumeCalls(),

@@ -19,9 +19,11 @@ import java.util.List;
  *            whether a task can be reached only at ports that were published when it started
  * @param resources
  *            what its administrator has declared to it
+ * @param swarmNodeId
+ *            which node of a Docker Swarm it is; empty if it is in none
  */
 public record RuntimeDescription(String runtime, String version, SpecSupport support, List<Path> data,
-        boolean portsAtStart, List<GenericResource> resources) {
+        boolean portsAtStart, List<GenericResource> resources, String swarmNodeId) {
 
     public RuntimeDescription {
         data = List.copyOf(data);
@@ -30,6 +32,6 @@ public record RuntimeDescription(String runtime, String version, SpecSupport sup
 
     /** One that pulls no images. */
     public RuntimeDescription(String runtime, String version, SpecSupport support, boolean portsAtStart) {
-        this(runtime, version, support, List.of(), portsAtStart, List.of());
+        this(runtime, version, support, List.of(), portsAtStart, List.of(), "");
     }
 }

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning;
 
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
@@ -18,6 +19,13 @@ public final class NewTask {
         Task.Builder task = in(ids, slot, revision, TaskState.TASK_STATE_READY);
         predecessor.ifPresent(old -> task.setPredecessorId(old.getId()).setOnlyNodeId(old.getOnlyNodeId()));
         return task;
+    }
+
+    /** That of a new slot: it runs at once, unless its whole service is held. */
+    public static Task.Builder first(IdSource ids, SlotId slot, Service service) {
+        return Arrivals.isHeld(service)
+                ? heldBack(ids, slot, service.getRevision(), Optional.empty())
+                : running(ids, slot, service.getRevision());
     }
 
     /** A task to be run at once. */

@@ -157,13 +157,14 @@ public final class DockerRuntime implements ContainerRuntime {
             Info info = engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec());
             if (EngineMeans.hasOwnSwarm(info) && !swarmNoted.getAndSet(true)) {
                 log.warn(
-                        "The engine is in a swarm of Docker's too, whose services go on beside those of Mure until it leaves that:"
-                                + " docker --host {} swarm leave --force",
+                        "The engine is in a swarm of Docker's too, whose services go on beside those of Mure."
+                                + " 'mure import' moves them over; then it can leave: docker --host {} swarm leave --force",
                         address);
             }
             return new RuntimeDescription("docker", Objects.requireNonNullElse(version.getVersion(), ""),
                     files.limit(EngineMeans.of(info, engine.call("version", ASK_LIMIT, _ -> engine.version())), info),
-                    data(info), EngineMeans.isRootless(info), EngineMeans.resources(info));
+                    data(info), EngineMeans.isRootless(info), EngineMeans.resources(info),
+                    EngineMeans.swarmNodeId(info));
         } catch (Refused e) {
             throw EngineErrors.infrastructure(e);
         }

@@ -47,6 +47,11 @@ final class EngineMeans {
                 && engine.getSwarm().getLocalNodeState() != LocalNodeState.INACTIVE;
     }
 
+    /** Empty if it is in no swarm. */
+    static String swarmNodeId(Info engine) {
+        return engine.getSwarm() == null ? "" : Objects.requireNonNullElse(engine.getSwarm().getNodeID(), "");
+    }
+
     /** What its configuration calls {@code node-generic-resources}; the library has no word for it. */
     static List<GenericResource> resources(Info engine) {
         List<GenericResource> found = new ArrayList<>();

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
@@ -95,8 +96,11 @@ public final class TaskTrouble {
         return Constraints.met(Placement.newBuilder().addAllConstraints(constraints).build(), node);
     }
 
-    /** How the task before ended, while this one waits for its restart. */
+    /** What holds it; or how the task before ended, while this one waits for its restart. */
     private String whyItWaits(Task task) {
+        if (task.getStatus().getState() == TaskState.TASK_STATE_READY && Arrivals.isHeld(state, task)) {
+            return "starts when 'mure import' has stopped the task of Docker Swarm";
+        }
         boolean waits = task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY;
         return waits && task.getStatus().getError().isEmpty()
                 ? state.task(task.getPredecessorId()).map(TaskTrouble::end).orElse(FORGOTTEN)

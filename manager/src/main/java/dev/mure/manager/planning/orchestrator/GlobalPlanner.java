@@ -88,7 +88,7 @@ public final class GlobalPlanner implements Planner {
             while (!taken.add(number)) {
                 number++;
             }
-            plan.create(NewTask.running(ids, new SlotId(service.getId(), number), service.getRevision())
+            plan.create(NewTask.first(ids, new SlotId(service.getId(), number), service)
                     .setOnlyNodeId(node.getId())
                     .build());
         }

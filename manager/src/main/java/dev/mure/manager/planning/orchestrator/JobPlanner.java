@@ -122,7 +122,7 @@ final class JobPlanner implements Planner {
                         .reduce((older, newer) -> newer);
                 tasks.add((leaving.isPresent()
                         ? NewTask.heldBack(ids, id, service.getRevision(), leaving)
-                        : NewTask.running(ids, id, service.getRevision())).build());
+                        : NewTask.first(ids, id, service)).build());
             }
         }
         return tasks;

@@ -77,6 +77,6 @@ final class ReplicatedPlanner implements Planner {
                 .reduce((older, newer) -> newer);
         return leaving.isPresent()
                 ? NewTask.heldBack(ids, id, service.getRevision(), leaving).build()
-                : NewTask.running(ids, id, service.getRevision()).build();
+                : NewTask.first(ids, id, service).build();
     }
 }

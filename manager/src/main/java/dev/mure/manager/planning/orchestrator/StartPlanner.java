@@ -1,17 +1,23 @@
 package dev.mure.manager.planning.orchestrator;
 
+import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RestartPause;
 import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The one gate through which a task that is held back (desired READY) may start: its restart delay is over, no other task holds the
@@ -29,7 +35,7 @@ final class StartPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Draft plan = new Plan.Draft();
-        for (Slot slot : changed.slotsIn(state)) {
+        for (Slot slot : toLookAt(state, changed)) {
             slot.tasks()
                     .stream()
                     .filter(task -> heldBack(state, task))
@@ -39,7 +45,23 @@ final class StartPlanner implements Planner {
         return plan.build();
     }
 
+    /** When a service is held no longer, none of its tasks has changed. */
+    private static Collection<Slot> toLookAt(ClusterState state, Changes changed) {
+        List<Service> released = changed.servicesIn(state).stream().filter(Arrivals::isStarted).toList();
+        if (released.isEmpty()) {
+            return changed.slotsIn(state);
+        }
+        Map<SlotId, Slot> slots = new TreeMap<>();
+        changed.slotsIn(state).forEach(slot -> slots.put(slot.id(), slot));
+        released.forEach(
+                service -> Slot.existingOf(state, service.getId()).forEach(slot -> slots.put(slot.id(), slot)));
+        return slots.values();
+    }
+
     private static void letStart(ClusterState state, Slot slot, Task task, long nowMillis, Plan.Draft plan) {
+        if (Arrivals.isHeld(state, task)) {
+            return;
+        }
         List<Task> others = slot.others(task);
         if (others.stream().anyMatch(other -> TaskFate.holds(state, other) && !heldBack(state, other))) {
             return;

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.scheduler;
 
+import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.planning.Obstacle;
 import dev.mure.manager.planning.scheduler.NodeGroups.Crowds;
 import dev.mure.manager.planning.storage.DataLocator;
@@ -108,7 +109,7 @@ final class Spread {
         DataNodes nodes = data.of(task, node -> Optional.ofNullable(byNode.get(node))
                 .map(found -> liveOfService.computeIfAbsent(task.getServiceId(), this::countByNode)[found.position])
                 .orElse(0));
-        Kind kind = new Kind(task.getServiceId(), task.getRevision(), task.getOnlyNodeId(), nodes,
+        Kind kind = new Kind(task.getServiceId(), task.getRevision(), Arrivals.onlyNodeOf(state, task), nodes,
                 Needs.home(state, task));
         if (nodes.only().isPresent()) {
             boundKinds.put(task.getId(), kind);

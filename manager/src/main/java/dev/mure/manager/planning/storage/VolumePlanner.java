@@ -61,13 +61,18 @@ public final class VolumePlanner implements Planner {
                 LocalVolumes.of(state, task).forEach(volume -> users.put(volume, task));
             }
         }
-        users.forEach((name, task) -> next.put(name, VolumeNotes.with(known(state, name, task, next), task.getNodeId(),
-                DataLocator.slotOf(task), service -> state.service(service).isEmpty())));
+        users.forEach((name, task) -> noteUse(state, name, task, next));
         for (Task task : state.tasksOfSlot(serviceId, slot)) {
             if (TaskStates.wanted(task) && !TaskFate.lost(state, task) && !hasStarted(task)) {
                 noteStart(state, task, next);
             }
         }
+    }
+
+    /** The slot of a task has its data on the task's node. */
+    static void noteUse(ClusterState state, String volume, Task task, Map<String, NamedObject> next) {
+        next.put(volume, VolumeNotes.with(known(state, volume, task, next), task.getNodeId(),
+                DataLocator.slotOf(task), service -> state.service(service).isEmpty()));
     }
 
     private static void noteStart(ClusterState state, Task task, Map<String, NamedObject> next) {

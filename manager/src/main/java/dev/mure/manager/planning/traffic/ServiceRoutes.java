@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.traffic;
 
 import dev.mure.manager.planning.AgentAbility;
+import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -36,7 +37,8 @@ public final class ServiceRoutes {
         Route.Builder route = Route.newBuilder()
                 .setServiceId(service.getId())
                 .setServiceName(service.getName())
-                .addAllPorts(service.getEndpoint().getPortsList())
+                // The swarm still answers on them.
+                .addAllPorts(Arrivals.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllNetworks(networks);
         boolean othersComing = false;
         for (Task task : state.tasksOfService(service.getId())) {

@@ -4,6 +4,7 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.manager.doors.control.ControlMethods;
 import dev.mure.manager.doors.control.ExplainCalls;
 import dev.mure.manager.doors.control.StreamCalls;
+import dev.mure.manager.doors.control.arrival.ImportCalls;
 import dev.mure.manager.doors.control.event.EventWatches;
 import dev.mure.manager.doors.control.node.Departure;
 import dev.mure.manager.doors.control.node.LeaveSwarm;
@@ -263,6 +264,7 @@ public final class FakeManager implements AutoCloseable {
                 new ServiceCalls(decisions, reads, ids, state::nowMillis, watches, this::ask),
                 new StackCalls(decisions, reads, ids, state::nowMillis, this::ask),
                 new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state),
+                new ImportCalls(ids, state::nowMillis),
                 new NodeCalls(decisions, new NodeViews(id, leadership, link, quorum), leadership, membership, leave),
                 new SwarmCalls(reads, leadership, leave, new DescribeSwarm(link,
                         () -> GetSwarmStatusResponse.newBuilder().setClusterId("seen by " + id).build())),

@@ -49,8 +49,11 @@ public final class ServiceCalls implements ControlMethods.Subject {
 
     @Override
     public void addTo(ControlMethods methods) {
-        methods.write(ControlGrpc.getCreateServiceMethod(), request -> new CreateService(ids.next(), request.getSpec(),
-                ImageChoices.login(request), images.of(request)));
+        methods.write(ControlGrpc.getCreateServiceMethod(), request -> {
+            CreateService creation =
+                    new CreateService(ids.next(), request.getSpec(), ImageChoices.login(request), images.of(request));
+            return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
+        });
         methods.answer(ControlGrpc.getLookUpImageMethod(), images::lookUp);
         methods.write(ControlGrpc.getUpdateServiceMethod(), request -> new UpdateService(request, images.of(request)));
         methods.answer(ControlGrpc.getPlanUpdateMethod(),

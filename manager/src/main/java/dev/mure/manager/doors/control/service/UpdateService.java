@@ -3,6 +3,7 @@ package dev.mure.manager.doors.control.service;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.rollout.RolloutControl;
@@ -44,6 +45,10 @@ public record UpdateService(UpdateServiceRequest request,
     public Decided<UpdateServiceResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
         Service service = Lookup.service(pending, request.getService());
         requireUnchangedSince(service);
+        if (Arrivals.isUnderWay(service)) {
+            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "service " + service.getName()
+                    + " is on its way from Docker Swarm: let 'mure import' finish, or type it again");
+        }
         RequestChecks.requireValid(() -> SpecValidation.check(request.getSpec()));
         ServiceSpec before = SpecDefaults.complete(new ServiceViews(pending).spec(service));
         ServiceSpec after = SpecDefaults.complete(

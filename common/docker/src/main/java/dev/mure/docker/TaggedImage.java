@@ -1,4 +1,4 @@
-package dev.mure.manager.doors.docker;
+package dev.mure.docker;
 
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ImageChoice;
@@ -10,11 +10,11 @@ import dev.mure.v1.ImageChoice;
  * @param name as it is stored
  * @param digest empty where there is none behind a tag
  */
-record TaggedImage(String name, String digest, ImageChoice choice) {
+public record TaggedImage(String name, String digest, ImageChoice choice) {
 
     private static final String DIGEST = "sha256:";
 
-    static TaggedImage of(String image) {
+    public static TaggedImage of(String image) {
         ImageName parts = ImageName.parse(image);
         String digest = parts.tag().flatMap(_ -> parts.digest()).filter(text -> text.startsWith(DIGEST)).orElse("");
         return digest.isEmpty()
@@ -23,7 +23,7 @@ record TaggedImage(String name, String digest, ImageChoice choice) {
     }
 
     /** One that stays what it is if the client does not say otherwise. */
-    static TaggedImage inPlaceOf(String stored, String image) {
+    public static TaggedImage inPlaceOf(String stored, String image) {
         if (image.equals(stored)) {
             return new TaggedImage(stored, "", ImageChoice.IMAGE_CHOICE_KEEP);
         }

@@ -1,0 +1,42 @@
+package dev.mure.manager.doors.control.arrival;
+
+import dev.mure.manager.doors.api.NextState;
+import dev.mure.manager.doors.api.RequestChecks;
+import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.planning.Arrivals;
+import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.AdvanceImportResponse;
+import dev.mure.v1.Arrival;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Service;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Brings imported services to their next phase, all in one transaction. */
+record AdvanceImport(List<String> serviceIds, Arrival.Phase phase) implements Decision<AdvanceImportResponse> {
+
+    @Override
+    public Decided<AdvanceImportResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+        RequestChecks.require(phase == Arrival.Phase.STARTED || phase == Arrival.Phase.DONE,
+                "phase: use STARTED or DONE");
+        List<Mutation> mutations = new ArrayList<>();
+        for (String id : new TreeSet<>(serviceIds)) {
+            Service service = Lookup.service(pending, id);
+            RequestChecks.require(service.hasArrival(), "service " + service.getName() + " was not imported");
+            RequestChecks.require(phase == Arrival.Phase.STARTED || !Arrivals.isHeld(service),
+                    "service " + service.getName() + " is held: its next phase is STARTED");
+            if (service.getArrival().getPhaseValue() < phase.getNumber()) {
+                mutations.add(Mutation.newBuilder()
+                        .setPutService(service.toBuilder().setArrival(service.getArrival().toBuilder().setPhase(phase)))
+                        .build());
+            }
+        }
+        return new Decided<>(mutations, Optional.empty(),
+                AdvanceImportResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+    }
+}

@@ -1,0 +1,32 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** What the tasks of a Docker Swarm wrote is the data of the slots that take over from them, whatever was noted of those volumes before. */
+public final class ImportedData {
+
+    private ImportedData() {}
+
+    /** The volumes of a service that was just made. A global one needs no notes: its slots are bound to their nodes anyway. */
+    public static Collection<NamedObject> of(ClusterState state, Service service) {
+        Map<String, NamedObject> volumes = new TreeMap<>();
+        List<String> nodes = service.hasGlobal() ? List.of() : service.getArrival().getNodeIdsList();
+        for (int slot = 1; slot <= nodes.size(); slot++) {
+            Task task = Task.newBuilder()
+                    .setServiceId(service.getId())
+                    .setRevision(service.getRevision())
+                    .setSlot(slot)
+                    .setNodeId(nodes.get(slot - 1))
+                    .build();
+            LocalVolumes.of(state, task).forEach(name -> VolumePlanner.noteUse(state, name, task, volumes));
+        }
+        return volumes.values();
+    }
+}

@@ -13,6 +13,7 @@ import dev.mure.cli.command.events.Events;
 import dev.mure.cli.command.explain.Explain;
 import dev.mure.cli.command.file.FileCommands;
 import dev.mure.cli.command.file.Noun;
+import dev.mure.cli.command.importing.Import;
 import dev.mure.cli.command.lab.LabCommands;
 import dev.mure.cli.command.network.NetworkCommands;
 import dev.mure.cli.command.node.NodeCommands;
@@ -43,7 +44,7 @@ final class CommandTree {
             List.of("service", "stack", "rollout", "exec", "forward", "secret", "config", "network", "volume", "node",
                     "swarm",
                     "context",
-                    "explain", "events", "doctor",
+                    "explain", "events", "doctor", "import",
                     "manager",
                     "agent",
                     "demo", "lab",
@@ -150,6 +151,7 @@ final class CommandTree {
     private static @Nullable Command single(String name) {
         return switch (name) {
             case "doctor" -> new Doctor();
+            case "import" -> new Import();
             case "exec" -> new Exec();
             case "forward" -> new Forward();
             case "demo" -> new Demo(CommandTree::run);

@@ -18,7 +18,7 @@ class ArchitectureTest {
     @Test
     void usesOnlyFewLibraries() {
         classes().should().onlyDependOnClassesThat()
-                .resideInAnyPackage("dev.mure.cli..", "dev.mure.backup", "dev.mure.docker", "dev.mure.features",
+                .resideInAnyPackage("dev.mure.cli..", "dev.mure.backup", "dev.mure.docker..", "dev.mure.features",
                         "dev.mure.compose", "dev.mure.node",
                         "dev.mure.node.registry", "dev.mure.node.template", "dev.mure.v1",
                         "dev.mure.lab..",

@@ -19,7 +19,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One HTTP/1.1 exchange: a POST and its answer, whole or as a stream. Used by one thread; another may close it, or write once the
+ * One HTTP/1.1 exchange: a request and its answer, whole or as a stream. Used by one thread; another may close it, or write once the
  * connection is one for both directions.
  */
 final class HttpConnection implements Closeable {
@@ -89,7 +89,7 @@ final class HttpConnection implements Closeable {
      * @return the HTTP status
      */
     int post(String path, String type, long timeoutMillis, byte[] body) throws IOException {
-        return post(path, type, "Connect-Protocol-Version: 1"
+        return send("POST", path, type, "Connect-Protocol-Version: 1"
                 + (timeoutMillis > 0 ? "\r\nConnect-Timeout-Ms: " + timeoutMillis : "") + "\r\nConnection: close",
                 body);
     }
@@ -100,11 +100,12 @@ final class HttpConnection implements Closeable {
      * @return the HTTP status; 101 if it is one now
      */
     int upgrade(String path, String type, String protocol) throws IOException {
-        return post(path, type, "Connection: Upgrade\r\nUpgrade: " + protocol, new byte[0]);
+        return send("POST", path, type, "Connection: Upgrade\r\nUpgrade: " + protocol, new byte[0]);
     }
 
-    private int post(String path, String type, String headers, byte[] body) throws IOException {
-        byte[] head = ("POST " + path + " HTTP/1.1\r\nHost: " + endpoint.hostHeader() + "\r\nContent-Type: " + type
+    /** Sends any request and reads the head of its answer, whose status it returns. */
+    int send(String method, String path, String type, String headers, byte[] body) throws IOException {
+        byte[] head = (method + " " + path + " HTTP/1.1\r\nHost: " + endpoint.hostHeader() + "\r\nContent-Type: " + type
                 + "\r\n" + headers + "\r\nContent-Length: " + body.length + "\r\n\r\n")
                 .getBytes(StandardCharsets.ISO_8859_1);
         write(ByteBuffer.allocate(head.length + body.length).put(head).put(body).flip());

@@ -7,14 +7,13 @@ import dev.mure.cli.process.Environment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.RegistryName;
-import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.RegistryLogin;
 import java.io.IOException;
 import java.util.Optional;
 
 /** What {@code create} and {@code update} say of the image beside its name: which one exactly, and with which login nodes get it. */
-final class ImageFlags {
+public final class ImageFlags {
     private static final String WITH_LOGIN = "--with-registry-auth";
     private static final String UNRESOLVED = "--no-resolve-image";
 
@@ -37,13 +36,17 @@ final class ImageFlags {
             return Optional.empty();
         }
         String registry = RegistryName.of(image);
+        return Optional.of(storedLogin(environment, registry)
+                .orElseThrow(() -> new CommandFailure(ExitCode.FAILURE, "no login for registry " + registry
+                        + ": run '" + RegistryName.loginCommand(registry) + "' first; nothing was changed")));
+    }
+
+    /** What {@code docker login} keeps for a registry. */
+    public static Optional<RegistryLogin> storedLogin(Environment environment, String registry) {
         try {
-            StoredLogin found = DockerLogins.of(environment.variables())
-                    .find(registry)
-                    .orElseThrow(() -> new CommandFailure(ExitCode.FAILURE, "no login for registry " + registry
-                            + ": run '" + RegistryName.loginCommand(registry) + "' first; nothing was changed"));
-            return Optional.of(RegistryLogin.newBuilder().setRegistry(registry).setUsername(found.username())
-                    .setPassword(found.password()).setIdentityToken(found.identityToken()).build());
+            return DockerLogins.of(environment.variables()).find(registry)
+                    .map(found -> RegistryLogin.newBuilder().setRegistry(registry).setUsername(found.username())
+                            .setPassword(found.password()).setIdentityToken(found.identityToken()).build());
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.FAILURE, WITH_LOGIN + ": " + e.getMessage());
         } catch (InterruptedException e) {

@@ -1,0 +1,97 @@
+package dev.mure.cli.command.importing.plan;
+
+import dev.mure.docker.swarm.SwarmService;
+import dev.mure.docker.swarm.SwarmTask;
+import dev.mure.v1.Arrival;
+import dev.mure.v1.ImportView;
+import dev.mure.v1.UpdateNodeRequest;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The way to Mure from wherever things stand, so a run that was cut off needs no memory. */
+public final class ImportPlan {
+
+    private final SwarmSide swarm;
+    private final MureSide mure;
+    private final Findings findings = new Findings();
+    private final Machines machines;
+    private final Belongings belongings;
+    private final List<Step> steps = new ArrayList<>();
+    private final List<UpdateNodeRequest> labels;
+
+    /** @param wanted names of services or stacks; empty for all */
+    public ImportPlan(SwarmSide swarm, MureSide mure, List<String> wanted) {
+        this.swarm = swarm;
+        this.mure = mure;
+        this.machines = new Machines(swarm, mure);
+        this.belongings = new Belongings(swarm, mure, findings);
+        // What was begun does not answer, so it goes first.
+        Groups.of(swarm, wanted, findings).stream().sorted(Comparator.comparing(group -> !isBegun(group)))
+                .forEach(this::plan);
+        if (!steps.isEmpty()) {
+            machines.check(
+                    steps.stream().flatMap(step -> step.moves().stream()).flatMap(move -> move.nodeIds().stream())
+                            .collect(Collectors.toSet()),
+                    findings);
+        }
+        labels = steps.isEmpty() ? List.of() : machines.labels(findings);
+    }
+
+    public List<Step> steps() {
+        return List.copyOf(steps);
+    }
+
+    /** What nodes get before the first step. */
+    public List<UpdateNodeRequest> labels() {
+        return labels;
+    }
+
+    public Findings findings() {
+        return findings;
+    }
+
+    private boolean isBegun(List<SwarmService> group) {
+        return group.stream().anyMatch(service -> mure.has(service, Arrival.Phase.STARTED)
+                || (service.isParked() && mure.has(service, Arrival.Phase.HELD)));
+    }
+
+    private void plan(List<SwarmService> group) {
+        boolean begun = isBegun(group);
+        List<Move> moves = new ArrayList<>();
+        List<Move> fresh = new ArrayList<>();
+        for (SwarmService service : group) {
+            Inspection inspection = new Inspection(swarm, machines, findings, service);
+            Optional<ImportView> there = mure.importOf(service);
+            if (mure.has(service, Arrival.Phase.DONE)) {
+                checkArrived(service);
+            } else if (there.isPresent() && begun) {
+                List<String> nodes = there.get().getArrival().getNodeIdsList().stream().map(machines::swarmId).toList();
+                moves.add(new Move(service, nodes, machines.names(nodes), nodes.isEmpty() && inspection.isFinished()));
+            } else if (service.isParked()) {
+                findings.note(service.name() + ": was moved, and is in Mure no longer; to run it in the swarm: "
+                        + swarm.wayBack(service));
+            } else {
+                // What an earlier run only prepared is made anew: the swarm went on meanwhile.
+                inspection.move().ifPresent(fresh::add);
+            }
+        }
+        moves.addAll(fresh);
+        if (!moves.isEmpty()) {
+            List<SwarmService> services = Move.services(fresh);
+            belongings.checkSecrets(services);
+            steps.add(new Step(moves, begun, belongings.networks(services), belongings.configs(services),
+                    fresh.stream().map(new Translation(swarm, machines, findings)::of).toList()));
+        }
+    }
+
+    /** A pipeline that still deploys to the swarm wakes it there. */
+    private void checkArrived(SwarmService service) {
+        if (swarm.tasksOf(service).stream().anyMatch(SwarmTask::isWanted)) {
+            findings.obstacle(service.name() + ": was moved, and runs in the swarm again; end one of the two: "
+                    + swarm.docker("service rm " + service.name()) + ", or " + swarm.wayBack(service));
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package dev.mure.docker.swarm;
+
+import dev.mure.docker.Fields;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.v1.Label;
+import java.util.List;
+
+/**
+ * A node of the swarm.
+ *
+ * @param availability {@code active}, {@code pause} or {@code drain}
+ */
+public record SwarmNode(String id, String hostname, boolean ready, String availability, List<Label> labels,
+        List<Label> engineLabels) {
+
+    public static SwarmNode of(Fields node) throws InvalidFieldException {
+        Fields description = node.object("Description");
+        return new SwarmNode(node.text("ID"), description.text("Hostname"),
+                node.object("Status").text("State").equals("ready"), node.object("Spec").text("Availability"),
+                node.object("Spec").labels("Labels"), description.object("Engine").labels("Labels"));
+    }
+
+    public boolean isActive() {
+        return availability.equals("active");
+    }
+}

@@ -30,6 +30,7 @@ public final class BenchMain {
                 Map.entry("requests", new RequestsBenchmark()),
                 Map.entry("docker-clients", new DockerClientsBenchmark()),
                 Map.entry("followers", new FollowersBenchmark()),
+                Map.entry("import", new ImportBenchmark()),
                 Map.entry("ingress", new IngressBenchmark()),
                 Map.entry("virtual-ip", new VirtualIpBenchmark()),
                 Map.entry("port-changes", new PortChangesBenchmark()),

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A program that sends requests until its input ends, each on a connection of its own, and then says how many there were, how many got no answer, how
- * many milliseconds the slowest took, and what became of those without an answer. Each address has clients of its own; some of their requests take
+ * many milliseconds the slowest took, for how many nobody got an answer, and what became of those without an answer. Each address has clients of its own; some of their requests take
  * the server a second.
  */
 final class VisitorProgram {
@@ -28,6 +28,8 @@ final class VisitorProgram {
     private static final AtomicInteger SENT = new AtomicInteger();
     private static final Queue<String> LOST = new ConcurrentLinkedQueue<>();
     private static final AtomicLong SLOWEST_MILLIS = new AtomicLong();
+    private static final AtomicLong LAST_ANSWER_NANOS = new AtomicLong(System.nanoTime());
+    private static final AtomicLong GAP_MILLIS = new AtomicLong();
     private static volatile boolean stopped;
 
     private VisitorProgram() {}
@@ -63,7 +65,7 @@ final class VisitorProgram {
         for (Thread client : clients) {
             client.join();
         }
-        System.out.println(SENT + " " + LOST.size() + " " + SLOWEST_MILLIS);
+        System.out.println(SENT + " " + LOST.size() + " " + SLOWEST_MILLIS + " " + GAP_MILLIS);
         LOST.stream().limit(10).forEach(System.out::println);
     }
 
@@ -74,7 +76,10 @@ final class VisitorProgram {
             String answer = answer(host, port, String.format(question.text, i % ONE_IS_LONG == 0 ? "long" : ""));
             long millis = (System.nanoTime() - begun) / 1_000_000;
             SLOWEST_MILLIS.accumulateAndGet(millis, Math::max);
-            if (!answer.startsWith(question.answer)) {
+            if (answer.startsWith(question.answer)) {
+                long now = System.nanoTime();
+                GAP_MILLIS.accumulateAndGet((now - LAST_ANSWER_NANOS.getAndSet(now)) / 1_000_000, Math::max);
+            } else {
                 LOST.add(Instant.now() + " request " + number + " to " + host + " after " + millis + " ms: " + answer);
             }
             LockSupport.parkNanos(PAUSE_NANOS);

@@ -22,9 +22,10 @@ public final class Visits implements AutoCloseable {
      * What became of them.
      *
      * @param slowestMillis what the one that took longest took
+     * @param gapMillis the longest time between two answers
      * @param losses the first ones, a line each
      */
-    public record Count(int sent, int lost, long slowestMillis, List<String> losses) {}
+    public record Count(int sent, int lost, long slowestMillis, long gapMillis, List<String> losses) {}
 
     /** Begins to ask these nodes, each with so many clients. */
     public static Visits toPort(int port, Network network, List<String> nodes, int clients) {
@@ -66,6 +67,7 @@ public final class Visits implements AutoCloseable {
                     new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines().toList();
             String[] numbers = lines.getFirst().split(" ");
             return new Count(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]), Long.parseLong(numbers[2]),
+                    Long.parseLong(numbers[3]),
                     lines.subList(1, lines.size()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

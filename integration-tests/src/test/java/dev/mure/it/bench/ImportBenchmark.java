@@ -1,0 +1,72 @@
+package dev.mure.it.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import dev.mure.it.Options;
+import dev.mure.it.cluster.Commands;
+import dev.mure.it.swarm.RealSwarm;
+import dev.mure.it.traffic.Visits;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/** For how long a database with a volume, a network and a port of its node does not answer while it moves from a real swarm, and back. Needs root. */
+final class ImportBenchmark implements Benchmark {
+
+    private static final int PORT = 7001;
+
+    @Override
+    public List<String> options() {
+        return List.of("--rounds");
+    }
+
+    @Override
+    public JsonObject run(Options options) {
+        int rounds = options.number("--rounds", 5);
+        RealSwarm swarm = new RealSwarm();
+        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 2), swarm.runtime(), swarm.network())) {
+            swarm.docker("network create --driver overlay shop");
+            swarm.docker(
+                    "service create -d --no-resolve-image --name db --network shop --mount source=data,target=/data"
+                            + " --publish mode=host,target=6379,published=" + PORT + " --constraint node.id=="
+                            + swarm.nodeId(RealSwarm.WORKER)
+                            + " redis:3.0.6");
+            swarm.awaitServices("db=1/1");
+            Measurements forth = new Measurements();
+            Measurements back = new Measurements();
+            for (int round = 1; round <= rounds; round++) {
+                forth.add(gap(swarm, cluster.cli()));
+                back.add(gap(swarm, cluster.cli(), "--back"));
+            }
+            JsonObject json = new JsonObject();
+            json.addProperty("measured", "the longest time between two answers while a service moves");
+            forth.describe(json, "to_mure_");
+            back.describe(json, "back_");
+            return json;
+        }
+    }
+
+    private static Duration gap(RealSwarm swarm, MureCli mure, String... arguments) {
+        try (Visits visits = Visits.toRedis(swarm.network(), PORT, List.of(RealSwarm.WORKER), 1)) {
+            awaitVisits(swarm);
+            swarm.startImport(mure, arguments).await(Duration.ofMinutes(3)).succeeded();
+            awaitVisits(swarm);
+            Duration gap = Duration.ofMillis(visits.end().gapMillis());
+            BenchMain.progress("import " + String.join(" ", arguments) + ": " + gap.toMillis() + " ms");
+            return gap;
+        }
+    }
+
+    /** A gap counts only between answers. Redis numbers its connections: somebody else has come between two of ours. */
+    private static void awaitVisits(RealSwarm swarm) {
+        LongSupplier connection = () -> Long.parseLong(swarm.redis(RealSwarm.WORKER, PORT, "client id"));
+        Commands.awaiting("the visitors get answers").untilAsserted(() -> {
+            long first = connection.getAsLong();
+            assertThat(connection.getAsLong()).isGreaterThan(first + 1);
+        });
+    }
+}

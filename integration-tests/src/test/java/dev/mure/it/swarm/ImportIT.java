@@ -1,0 +1,193 @@
+package dev.mure.it.swarm;
+
+import static dev.mure.it.swarm.RealSwarm.MANAGER;
+import static dev.mure.it.swarm.RealSwarm.WORKER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.cluster.Commands;
+import dev.mure.it.docker.DockerEngine;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A real swarm moves to Mure and back. Swarm's own ingress and virtual IPs need IPVS, which not every kernel has: so its tasks are asked at ports of
+ * their nodes.
+ */
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
+@Tag("long")
+class ImportIT {
+
+    private static final RealSwarm SWARM = new RealSwarm();
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+    private static final List<String> NODES = List.of(MANAGER, WORKER);
+    private static final int DB = 7001;
+    private static final String SHOP = """
+            version: "3.8"
+            services:
+              db:
+                image: redis:3.0.6
+                command: [/usr/bin/redis-server, /redis.conf]
+                configs: [{source: conf, target: /redis.conf}]
+                secrets: [more]
+                volumes: ["data:/data"]
+                ports: [{mode: host, published: 7001, target: 6379}]
+                deploy: {replicas: 2}
+              web:
+                image: redis:3.0.6
+                ports: ["8080:6379"]
+                deploy:
+                  mode: global
+                  placement: {constraints: ["node.labels.zone==east", "node.id==WORKER"]}
+            volumes:
+              data: {name: "data-{{.Task.Slot}}"}
+            configs:
+              conf: {file: redis.conf}
+            secrets:
+              more: {file: more.conf}
+            """;
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 2), SWARM::runtime, SWARM::network);
+
+    private final LocalCluster cluster = SHARED.get();
+    private final MureCli mure = cluster.cli();
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void aStackMovesWithItsDataAndPortsAndComesBack() throws IOException {
+        deployShop();
+        String specs = specs();
+        String runs = SWARM.docker("service ps -q migrate");
+        write("in-swarm");
+
+        CliResult refused = move("shop");
+        assertThat(refused.exitCode()).as("%s", refused).isEqualTo(1);
+        assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
+        assertThat(refused.err().lines()).hasSize(2).endsWith("mure: nothing was changed");
+        mure.type(refused.err().replaceAll("(?s).*(mure secret create .*) FILE.*", "$1 ") + folder.resolve("more.conf"))
+                .succeeded();
+        assertThat(move("--plan", "shop").succeeded()).containsPattern("shop_db +2 +a1, a2 +7001 +data-")
+                .endsWith("Nothing is in the way.\n");
+        assertThat(specs()).isEqualTo(specs);
+
+        moveThroughFaults();
+
+        assertKept("in-swarm");
+        assertThat(SWARM.services()).contains("shop_db=0/0", "shop_web=0/0");
+        assertThat(SWARM.docker("service ls --format {{.Ports}}")).doesNotContain("8080");
+        NODES.forEach(node -> assertThat(SWARM.redis(node, 8080, "ping")).isEqualTo("PONG"));
+        assertThat(mure.run("exec", "shop_db.1", "/usr/bin/redis-cli", "-h", "web", "ping").succeeded())
+                .contains("PONG");
+        assertThat(mure.run("stack", "ls").succeeded()).containsPattern("shop +2");
+        assertThat(mure.run("service", "ps", "-q", "migrate").succeeded()).isEmpty();
+        assertThat(move("shop").succeeded()).isEqualTo("Nothing to move.\n");
+        write("in-mure");
+
+        killWhen(() -> SWARM.docker("service ls --format {{.Ports}}").contains("8080"), "--back", "shop");
+        move("--back", "shop").succeeded();
+
+        assertKept("in-swarm");
+        assertKept("in-mure");
+        assertThat(specs()).isEqualTo(specs);
+        assertThat(SWARM.docker("service ps -q shop_db").lines()).as("started once").hasSize(2);
+        assertThat(SWARM.docker("service ps -q migrate")).isEqualTo(runs);
+        assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
+        assertThat(mure.run("network", "ls").succeeded()).doesNotContain("shop_default");
+    }
+
+    private void deployShop() throws IOException {
+        Files.writeString(folder.resolve("redis.conf"), "dir /data\nappendonly yes\ninclude /run/secrets/more\n");
+        Files.writeString(folder.resolve("more.conf"), "protected-mode no\n");
+        Path file = Files.writeString(folder.resolve("shop.yml"), SHOP.replace("WORKER", SWARM.nodeId(WORKER)));
+        SWARM.docker("node update --label-add zone=east " + SWARM.nodeId(WORKER));
+        SWARM.docker("stack deploy --resolve-image never -c " + file + " shop");
+        SWARM.docker("service create -d --no-resolve-image --name migrate --mode replicated-job --network shop_default"
+                + " redis:3.0.6 /usr/bin/redis-server --version");
+        SWARM.awaitServices("shop_db=2/2", "shop_web=1/1", "migrate=0/1 (1/1 completed)");
+    }
+
+    /** The command is killed while Mure prepares and while Swarm stops, and loses its leader while Mure starts. */
+    private void moveThroughFaults() {
+        killWhen(() -> SWARM.docker("ps -a --filter label=dev.mure.task").contains("shop_db"), "shop");
+        killWhen(() -> specs().contains("mure.parked"), "shop");
+        RunningCli last = SWARM.startImport(mure, "shop");
+        awaitIn(last, () -> last.written().contains("starting in Mure"));
+        ManagerNode leader = cluster.awaitLeader();
+        leader.process().kill();
+        assertThat(last.await(LIMIT).succeeded()).endsWith("runs in Mure\n");
+    }
+
+    @Test
+    void whatDoesNotComeUpGoesBackByItself() {
+        mure.piping("no-such-setting 1\n").run("secret", "create", "settings", "-").succeeded();
+        mure.piping("port 7002\nprotected-mode no\ndir /data\nappendonly yes\n")
+                .type(DockerEngine.client() + " --host " + SWARM.address(MANAGER) + " secret create settings -")
+                .succeeded();
+        SWARM.docker("service create -d --no-resolve-image --name cache --network host --secret settings"
+                + " --restart-delay 100ms --restart-max-attempts 1 --mount source=cache,target=/data --constraint node.id=="
+                + SWARM.nodeId(WORKER) + " redis:3.0.6 /usr/bin/redis-server /run/secrets/settings");
+        SWARM.awaitServices("cache=1/1");
+        awaitAnswer(WORKER, 7002, "set before yes", "OK");
+
+        CliResult failed = move("cache");
+
+        assertThat(failed.exitCode()).as("%s", failed).isEqualTo(11);
+        assertThat(failed.err()).contains("cache.1: ", "no-such-setting", "taken back");
+        awaitAnswer(WORKER, 7002, "get before", "yes");
+        assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
+        assertThat(mure.run("import", "--from", SWARM.address(WORKER)).err()).contains("is a worker");
+    }
+
+    private CliResult move(String... arguments) {
+        return SWARM.startImport(mure, arguments).await(LIMIT);
+    }
+
+    private void killWhen(BooleanSupplier reached, String... arguments) {
+        RunningCli command = SWARM.startImport(mure, arguments);
+        awaitIn(command, reached);
+        command.kill();
+        CliResult end = command.await(LIMIT);
+        assertThat(end.err()).as("%s", end).isEmpty();
+    }
+
+    private static void awaitIn(RunningCli command, BooleanSupplier reached) {
+        Commands.awaiting("the import gets that far").atMost(LIMIT).pollInterval(Duration.ofMillis(200))
+                .until(() -> !command.isAlive() || reached.getAsBoolean());
+    }
+
+    private static String specs() {
+        return SWARM.docker("service inspect --format {{.Spec|json}} shop_db shop_web");
+    }
+
+    /** Each slot has a volume of its own, so one on the wrong node would have lost it. */
+    private static void write(String key) {
+        NODES.forEach(node -> awaitAnswer(node, DB, "set " + key + " " + node, "OK"));
+    }
+
+    private static void assertKept(String key) {
+        NODES.forEach(node -> awaitAnswer(node, DB, "get " + key, node));
+    }
+
+    private static void awaitAnswer(String node, int port, String question, String answer) {
+        Commands.awaiting(question)
+                .untilAsserted(() -> assertThat(SWARM.redis(node, port, question)).isEqualTo(answer));
+    }
+}

@@ -1,0 +1,88 @@
+package dev.mure.it.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.it.cluster.Commands;
+import dev.mure.it.docker.DockerEngine;
+import dev.mure.it.traffic.EngineHosts;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.Network;
+import dev.mure.lab.RunningCli;
+import dev.mure.lab.SystemCommand;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A Docker Swarm of two private engines, a manager and a worker, on the hosts of a cluster's agents. It ends with that cluster. */
+public final class RealSwarm {
+
+    public static final String MANAGER = "a1";
+    public static final String WORKER = "a2";
+
+    private final EngineHosts hosts = new EngineHosts(MANAGER, WORKER);
+
+    /** Makes it. */
+    public AgentRuntime runtime() {
+        AgentRuntime runtime = hosts.runtime();
+        try {
+            List.of(MANAGER, WORKER).forEach(hosts::shareMounts);
+            String address = network().host(MANAGER).address();
+            // A busy machine is no reason to take a node for down.
+            docker("swarm init --dispatcher-heartbeat 30s --advertise-addr " + address);
+            docker(WORKER, "swarm join --token " + docker("swarm join-token -q worker") + " " + address);
+            return runtime;
+        } catch (AssertionError | RuntimeException e) {
+            network().close();
+            throw e;
+        }
+    }
+
+    public Network network() {
+        return hosts.network();
+    }
+
+    /** Of a node's engine. */
+    public String address(String node) {
+        return "unix://" + hosts.engine(node).socket();
+    }
+
+    /** Runs Docker's client on the manager, with these words. */
+    public String docker(String words) {
+        return docker(MANAGER, words);
+    }
+
+    String docker(String node, String words) {
+        return run(List.of(DockerEngine.client().toString(), "--host", address(node)), words);
+    }
+
+    public String nodeId(String node) {
+        return docker(node, "info --format {{.Swarm.NodeID}}");
+    }
+
+    /** What the Redis at a port of a node answers to a client from outside. */
+    public String redis(String node, int port, String words) {
+        return run(network().host("visitors").launcher(),
+                "timeout 10 redis-cli -h " + network().host(node).address() + " -p " + port + " " + words);
+    }
+
+    /** Until its services are so, as {@code web=2/2}. */
+    public void awaitServices(String... replicas) {
+        Commands.awaiting("the services of the swarm").atMost(Duration.ofMinutes(2))
+                .untilAsserted(() -> assertThat(services()).contains(replicas));
+    }
+
+    List<String> services() {
+        return docker("service ls --format {{.Name}}={{.Replicas}}").lines().toList();
+    }
+
+    /** Starts {@code mure import} for this swarm. */
+    public RunningCli startImport(MureCli mure, String... arguments) {
+        return mure.start(Stream.concat(Stream.of("import", "--from", address(MANAGER)), Stream.of(arguments))
+                .toArray(String[]::new));
+    }
+
+    private static String run(List<String> program, String words) {
+        return SystemCommand.run(Stream.concat(program.stream(), Stream.of(words.split(" "))).toList());
+    }
+}

@@ -18,6 +18,7 @@ import dev.mure.lab.Network;
 import dev.mure.v1.ServiceSpec;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,6 +103,8 @@ class RollingUpgradeIT {
     /** Its log and its snapshots have become those of the newer build. */
     private static void shutOut(LocalCluster cluster, Distribution before, Distribution now) {
         ManagerNode old = cluster.replaceBuild(cluster.follower(), before);
+        // It starts and applies the log of six rounds before it meets what it does not know.
+        await("the older manager ends").atMost(Duration.ofMinutes(3)).until(() -> !old.process().isAlive());
         assertThat(old.process().awaitExit()).isEqualTo(UNSUPPORTED);
         assertThat(old.process().log()).contains("install the version that the other managers run");
         cluster.awaitLeader();

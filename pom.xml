@@ -33,6 +33,8 @@
     <module>agent</module>
     <module>lab</module>
     <module>cli</module>
+    <module>testkit/programs</module>
+    <module>testkit</module>
     <module>archive</module>
     <module>integration-tests</module>
   </modules>

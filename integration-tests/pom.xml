@@ -20,13 +20,16 @@
   <dependencies>
     <dependency>
       <groupId>dev.mure</groupId>
-      <artifactId>mure-client</artifactId>
+      <artifactId>mure-testkit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.mure</groupId>
-      <artifactId>mure-lab</artifactId>
-      <scope>test</scope>
+      <exclusions>
+        <!-- We run the distribution where it was laid out, with its AOT caches. -->
+        <exclusion>
+          <groupId>dev.mure</groupId>
+          <artifactId>mure-programs</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>

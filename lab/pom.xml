@@ -13,8 +13,7 @@
   <description>A real cluster on one machine, and the means to break it.</description>
 
   <properties>
-    <!-- Other people's tests load it. -->
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
   </properties>
 
   <dependencies>
@@ -32,6 +31,12 @@
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Only handed out, by control(). The testkit brings it; the command line does without. -->
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-client</artifactId>
+      <optional>true</optional>
     </dependency>
   </dependencies>
 </project>

@@ -1,5 +1,7 @@
 package dev.mure.cli;
 
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.properties.HasReturnType.Predicates.rawReturnType;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -39,6 +41,8 @@ class ArchitectureTest {
     void loadsTheLabOnlyToRunOne() {
         noClasses().that().resideOutsideOfPackages("..command.demo", "..command.lab..").should().dependOnClassesThat()
                 .resideInAPackage("dev.mure.lab..").check(CLASSES);
+        noClasses().should().callMethodWhere(target(rawReturnType("dev.mure.client.MureClient")))
+                .because("that client needs gRPC, and is not on the class path").check(CLASSES);
     }
 
     @Test

@@ -2,8 +2,8 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.client.MureClient;
 import dev.mure.lab.LocalCluster;
-import dev.mure.lab.control.ControlClient;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
@@ -14,14 +14,14 @@ final class AcknowledgedWrites implements AutoCloseable {
 
     private static final long PACE_NANOS = 20_000_000;
 
-    private final ControlClient control;
+    private final MureClient control;
     private final String prefix;
     private final List<String> acknowledged = new CopyOnWriteArrayList<>();
     private final Thread writer;
     private volatile boolean stopped;
     private volatile @Nullable Throwable failure;
 
-    private AcknowledgedWrites(ControlClient control, String prefix) {
+    private AcknowledgedWrites(MureClient control, String prefix) {
         this.control = control;
         this.prefix = prefix;
         this.writer = Thread.ofVirtual().name("writes-" + prefix).start(this::write);

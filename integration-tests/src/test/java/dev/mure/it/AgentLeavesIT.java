@@ -31,7 +31,7 @@ class AgentLeavesIT {
     @Test
     void anAgentLeavesItsTasksGoElsewhereAndItComesBackAsAnotherNode() {
         MureProcess agent = cluster.stranger("agent", "leaver", List.of("--join", cluster.awaitLeader().address(),
-                "--token", cluster.control().joinToken(CertificateRole.CERTIFICATE_ROLE_WORKER)));
+                "--token", cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_WORKER)));
         agent.start();
         awaitState("leaver", NodeState.NODE_STATE_READY);
         ObservedService service = new ObservedService(cluster, "moves");

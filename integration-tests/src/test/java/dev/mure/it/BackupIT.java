@@ -48,8 +48,8 @@ class BackupIT {
         ObservedService undone = running(cluster, "undone", 1);
         ObservedService rolled = running(cluster, "rolled", 4);
         Map<String, SortedSet<Long>> keptProcesses = kept.processes();
-        String token = cluster.control().joinToken(CertificateRole.CERTIFICATE_ROLE_MANAGER);
-        Cluster before = cluster.control().cluster().getCluster();
+        String token = cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_MANAGER);
+        Cluster before = cluster.reader().cluster().getCluster();
 
         cluster.control().update("rolled", spec -> Specs.withDelay(Specs.withImage(spec, "redis:3.0.7"), 500));
         rolled.awaitTask("the first slot is rolled", task -> task.getRevision() == 2 && ObservedService.runs(task));
@@ -82,10 +82,10 @@ class BackupIT {
         cluster.awaitComplete();
 
         assertThat(kept.processes()).as("processes that nobody should have touched").isEqualTo(keptProcesses);
-        Cluster after = cluster.control().cluster().getCluster();
+        Cluster after = cluster.reader().cluster().getCluster();
         assertThat(after.getId()).isEqualTo(before.getId());
         assertThat(after.getEpoch()).isGreaterThan(before.getEpoch());
-        assertThat(cluster.control().joinToken(CertificateRole.CERTIFICATE_ROLE_MANAGER)).isEqualTo(token);
+        assertThat(cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_MANAGER)).isEqualTo(token);
         assertThat(cluster.control().services()).extracting(service -> service.getSpec().getName())
                 .doesNotContain("late");
         awaitGone(cluster, lateTasks);

@@ -117,7 +117,7 @@ class EncryptedStorageIT {
         if (cluster.managers().stream().anyMatch(manager -> manager.process().isAlive())) {
             for (CertificateRole role : List.of(CertificateRole.CERTIFICATE_ROLE_WORKER,
                     CertificateRole.CERTIFICATE_ROLE_MANAGER)) {
-                String token = cluster.control().joinToken(role);
+                String token = cluster.reader().joinToken(role);
                 secrets.put("the secret of a join token", token.substring(token.lastIndexOf('-') + 1));
             }
         }

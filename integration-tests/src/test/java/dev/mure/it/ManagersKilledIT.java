@@ -7,7 +7,6 @@ import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ListServicesRequest;
-import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Task;
@@ -81,10 +80,10 @@ class ManagersKilledIT {
                 .toList();
     }
 
-    private static List<String> appliedBy(ManagerNode manager) throws Exception {
+    private static List<String> appliedBy(ManagerNode manager) {
         ListServicesRequest request =
                 ListServicesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build();
-        return manager.door().call("ListServices", request, ListServicesResponse.parser(), Duration.ofSeconds(5))
+        return manager.control().withoutRepeats().withPatience(Duration.ofSeconds(5)).control().listServices(request)
                 .getServicesList().stream().map(service -> service.getSpec().getName()).toList();
     }
 }

@@ -22,7 +22,7 @@ class MembershipIT {
     @Test
     void joinsThroughAFollowerAndIgnoresLaterFlags() {
         LocalCluster cluster = SHARED.get();
-        String clusterId = cluster.control().cluster().getCluster().getId();
+        String clusterId = cluster.reader().cluster().getCluster().getId();
         ManagerNode third = cluster.addManager("--join", cluster.follower().address());
         third.process().start();
         cluster.awaitComplete();
@@ -30,7 +30,7 @@ class MembershipIT {
         third = restartWith(third, "--init");
         third = restartWith(third, "--join", "127.0.0.1:1");
         assertThat(cluster.control().nodes()).hasSize(3);
-        assertThat(third.control().staleCluster().getCluster().getId()).isEqualTo(clusterId);
+        assertThat(third.reader().staleCluster().getCluster().getId()).isEqualTo(clusterId);
     }
 
     private static ManagerNode restartWith(ManagerNode manager, String... flags) {

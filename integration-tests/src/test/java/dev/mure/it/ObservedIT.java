@@ -13,7 +13,6 @@ import dev.mure.lab.http.HttpBody;
 import dev.mure.v1.Label;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.UpdateNodeRequest;
-import dev.mure.v1.UpdateNodeResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -89,7 +88,7 @@ class ObservedIT {
                 .setNode(cluster.control().nodes().getFirst().getNode().getId())
                 .addAddLabels(Label.newBuilder().setKey("asked").setValue("through a follower"))
                 .build();
-        asked.door().call("UpdateNode", request, UpdateNodeResponse.parser(), ANSWER);
+        asked.control().withoutRepeats().control().updateNode(request);
         await("both have told it").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
             String there = line(leader, id);
             assertThat(there).contains(

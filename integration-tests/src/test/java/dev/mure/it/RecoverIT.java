@@ -33,7 +33,7 @@ class RecoverIT {
         service.awaitRunning(1, 2);
         cluster.awaitComplete();
         Map<String, SortedSet<Long>> running = service.processes();
-        Cluster before = cluster.control().cluster().getCluster();
+        Cluster before = cluster.reader().cluster().getCluster();
         ManagerNode survivor = cluster.follower();
         List<ManagerNode> gone = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
 
@@ -52,7 +52,7 @@ class RecoverIT {
         cluster.awaitComplete();
 
         await("it says that it was made anew").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(
-                () -> assertThat(cluster.control().cluster().getCluster()).extracting(Cluster::getId, Cluster::getEpoch)
+                () -> assertThat(cluster.reader().cluster().getCluster()).extracting(Cluster::getId, Cluster::getEpoch)
                         .containsExactly(before.getId(), before.getEpoch() + 1));
         assertThat(service.processes()).as("processes that nobody should have touched").isEqualTo(running);
         cluster.addManager("--join", survivor.address()).process().start();

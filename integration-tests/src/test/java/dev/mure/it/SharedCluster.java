@@ -3,10 +3,11 @@ package dev.mure.it;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Lab;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.Network;
+import dev.mure.testkit.KeptLogs;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -29,14 +30,8 @@ public final class SharedCluster
             AfterAllCallback,
             TestExecutionExceptionHandler {
 
-    /**
-     * A dozen processes start at a time on the processors of one machine, where a manager may have to wait longer for its turn than
-     * the default. How long an election takes is the benchmark's business.
-     */
-    private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
-
     /** What is handed on; one node is a manager and an agent. */
-    private static final ClusterShape COMMON = new ClusterShape(3, 2, true).withElectionTimeout(ELECTION_TIMEOUT);
+    private static final ClusterShape COMMON = new ClusterShape(3, 2, true).withElectionTimeout(Lab.ELECTION_TIMEOUT);
 
     private final ClusterShape shape;
     private final Supplier<AgentRuntime> runtime;
@@ -85,7 +80,7 @@ public final class SharedCluster
 
     private static SharedCluster own(ClusterShape shape, Supplier<AgentRuntime> runtime,
             Supplier<? extends Network> network) {
-        return new SharedCluster(shape.withElectionTimeout(ELECTION_TIMEOUT), runtime, network, false);
+        return new SharedCluster(shape.withElectionTimeout(Lab.ELECTION_TIMEOUT), runtime, network, false);
     }
 
     public LocalCluster get() {
@@ -105,12 +100,10 @@ public final class SharedCluster
     }
 
     @Override
-    public void handleTestExecutionException(ExtensionContext context, Throwable failure) {
+    public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
         failed = true;
-        Path kept = Path.of("target", "it-logs", context.getRequiredTestClass().getSimpleName(),
-                context.getRequiredTestMethod().getName()).toAbsolutePath();
-        get().logs().copyTo(kept);
-        throw new AssertionError(failure.getMessage() + "\nLogs: " + kept + get().logs().tails(), failure);
+        KeptLogs.attach(get(), context, failure);
+        throw failure;
     }
 
     @Override

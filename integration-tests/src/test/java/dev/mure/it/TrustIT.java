@@ -110,6 +110,6 @@ class TrustIT {
     }
 
     private static String token(CertificateRole role) {
-        return SHARED.get().control().joinToken(role);
+        return SHARED.get().reader().joinToken(role);
     }
 }

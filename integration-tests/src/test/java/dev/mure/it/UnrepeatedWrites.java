@@ -2,8 +2,8 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.client.MureClient;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.control.ControlClient;
 import dev.mure.lab.control.ControlException;
 import dev.mure.lab.control.ManagerDoor;
 import dev.mure.v1.CreateServiceRequest;
@@ -60,7 +60,7 @@ final class UnrepeatedWrites {
     }
 
     /** Once the manager is gone: whoever got no answer had not been heard, so that trying again elsewhere makes nothing twice. */
-    void assertNoneWasDoneWithoutAnAnswer(ControlClient control) throws InterruptedException {
+    void assertNoneWasDoneWithoutAnAnswer(MureClient control) throws InterruptedException {
         for (Thread client : clients) {
             client.join();
         }

@@ -1,6 +1,5 @@
 package dev.mure.lab;
 
-import dev.mure.lab.control.ControlClient;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.NodeView;
 import java.util.Collection;
@@ -14,15 +13,15 @@ final class Completeness {
     private Completeness() {}
 
     /** The first thing that is still to be waited for. */
-    static Optional<String> missing(ControlClient control, List<ManagerNode> managers, Collection<String> agents) {
+    static Optional<String> missing(ClusterReader reader, List<ManagerNode> managers, Collection<String> agents) {
         try {
-            List<NodeView> nodes = control.nodes();
+            List<NodeView> nodes = reader.nodes();
             return differing("reachable managers", managers.stream().map(ManagerNode::name),
                     nodes.stream().filter(node -> node.getNode().hasManager() && node.getReachable()))
                     .or(() -> differing("ready agents", agents.stream(), nodes.stream().filter(Completeness::isReady)))
-                    .or(() -> lagging(managers, control.cluster().getIndex()));
-        } catch (AssertionError e) {
-            return Optional.of("an answer to " + e.getMessage());
+                    .or(() -> lagging(managers, reader.cluster().getIndex()));
+        } catch (LabFailure e) {
+            return Optional.of("the managers (" + e.getMessage() + ")");
         }
     }
 
@@ -39,7 +38,7 @@ final class Completeness {
     }
 
     private static Optional<String> lagging(List<ManagerNode> managers, long index) {
-        return managers.stream().filter(manager -> manager.control().staleCluster().getIndex() < index).findFirst()
+        return managers.stream().filter(manager -> manager.reader().staleCluster().getIndex() < index).findFirst()
                 .map(manager -> manager.name() + " to apply index " + index);
     }
 }

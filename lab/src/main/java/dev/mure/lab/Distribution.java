@@ -8,9 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The built distribution. Where it is: system property {@code mure.dist}, else the folder that the module cli lays out.
+ * A build of Mure that can be run.
  *
  * @param launcher
  *            {@code bin/mure}
@@ -21,9 +22,19 @@ public record Distribution(Path launcher, Map<String, String> environment) {
 
     private static final long TRAINING_LIMIT_SECONDS = 600;
 
-    /** The distribution of this build, its AOT caches made. */
-    public static Distribution ofThisBuild() {
-        return Prepared.DISTRIBUTION;
+    /** Made once per JVM, since it takes seconds. */
+    private static @Nullable Distribution ofThisBuild;
+
+    /**
+     * The one in the folder that the system property {@code mure.dist} names, else the one that came with the testkit, else the one that the
+     * module cli has laid out in Mure's source tree.
+     */
+    public static synchronized Distribution ofThisBuild() {
+        if (ofThisBuild == null) {
+            ofThisBuild = Optional.ofNullable(System.getProperty("mure.dist")).map(Distribution::in)
+                    .or(BundledPrograms::unpack).orElseGet(() -> in("../cli/target/mure"));
+        }
+        return ofThisBuild;
     }
 
     /** That of the command line which this JVM is, with or without caches; empty unless {@code bin/mure} started it. */
@@ -32,24 +43,21 @@ public record Distribution(Path launcher, Map<String, String> environment) {
                 .map(launcher -> new Distribution(Path.of(launcher), Map.of()));
     }
 
-    /** Once per JVM, since it takes seconds. */
-    private static final class Prepared {
-        static final Distribution DISTRIBUTION = prepare();
-
-        private static Distribution prepare() {
-            Path folder = Path.of(System.getProperty("mure.dist", "../cli/target/mure")).toAbsolutePath().normalize();
-            return in(folder, Map.of());
-        }
+    private static Distribution in(String folder) {
+        return in(Path.of(folder).toAbsolutePath().normalize(), Map.of());
     }
 
-    /** The one in a folder, its AOT caches made. */
+    /** The one in a folder, its AOT caches made unless it is somebody else's. */
     public static Distribution in(Path folder, Map<String, String> environment) {
         Path launcher = folder.resolve("bin/mure");
         if (!Files.isExecutable(launcher)) {
-            throw new LabFailure(launcher + " is missing: build the distribution with `mvn package`");
+            throw new LabFailure(
+                    launcher + " is missing: build it with `mvn package`, or name another with -Dmure.dist=FOLDER");
         }
         Distribution distribution = new Distribution(launcher, environment);
-        distribution.train();
+        if (Files.isWritable(launcher.getParent())) {
+            distribution.train();
+        }
         return distribution;
     }
 

@@ -1,6 +1,6 @@
 package dev.mure.lab;
 
-import dev.mure.lab.control.ControlClient;
+import dev.mure.client.MureClient;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.NodeView;
 import java.nio.file.Files;
@@ -93,7 +93,7 @@ public final class LocalCluster implements AutoCloseable {
         try {
             cluster.startAll();
             return cluster;
-        } catch (RuntimeException | AssertionError e) {
+        } catch (RuntimeException | LabFailure e) {
             throw new LabFailure("the cluster did not start: " + e.getMessage() + cluster.logs().tails(), e);
         }
     }
@@ -162,7 +162,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private String session(String agent) {
-        return control().nodes().stream().map(NodeView::getNode).filter(node -> node.getName().equals(agent))
+        return reader().nodes().stream().map(NodeView::getNode).filter(node -> node.getName().equals(agent))
                 .map(node -> node.getSession().getId()).findFirst().orElseThrow();
     }
 
@@ -203,7 +203,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** As a variable, since other users of the machine see a command line. */
     private Map<String, String> token(CertificateRole role) {
-        return Map.of("MURE_JOIN_TOKEN", control().joinToken(role));
+        return Map.of("MURE_JOIN_TOKEN", reader().joinToken(role));
     }
 
     /** Sets the clocks of all nodes, also of those that come later, where they have their own, as {@link SteppedClock#step}. */
@@ -328,9 +328,14 @@ public final class LocalCluster implements AutoCloseable {
         return List.copyOf(agents.values());
     }
 
-    /** The Control API through whichever manager answers. */
-    public ControlClient control() {
-        return new ControlClient(managers.values().stream().map(ManagerNode::door).toList());
+    /** The Control API at the socket of whichever manager answers. It need not be closed. */
+    public MureClient control() {
+        return MureClient.local(managers.values().stream().map(ManagerNode::socket).toList());
+    }
+
+    /** Reads from whichever manager answers. */
+    public ClusterReader reader() {
+        return new ClusterReader(managers.values().stream().map(ManagerNode::door).toList());
     }
 
     /** The value of {@code MURE_HOST} that names all managers. */
@@ -407,7 +412,7 @@ public final class LocalCluster implements AutoCloseable {
         if (managers.values().stream().noneMatch(manager -> manager.process().isAlive())) {
             throw new LabFailure("no manager runs");
         }
-        return control().nodes().stream().filter(NodeView::getLeader)
+        return reader().nodes().stream().filter(NodeView::getLeader)
                 .map(node -> manager(node.getNode().getName()))
                 .filter(manager -> manager.process().isAlive())
                 .findFirst();
@@ -426,7 +431,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private Optional<String> missing() {
-        return Completeness.missing(control(), managers(), agents.keySet());
+        return Completeness.missing(reader(), managers(), agents.keySet());
     }
 
     /** Makes it whole again after a test that left it hurt. */
@@ -446,7 +451,7 @@ public final class LocalCluster implements AutoCloseable {
     public void clear() {
         restore();
         control().services().forEach(service -> control().remove(service.getId()));
-        Polling.until("the tasks to end", SETTLE_LIMIT, () -> control().tasks().isEmpty() && taskProcesses().isEmpty());
+        Polling.until("the tasks to end", SETTLE_LIMIT, () -> reader().tasks().isEmpty() && taskProcesses().isEmpty());
         steering.reset();
     }
 

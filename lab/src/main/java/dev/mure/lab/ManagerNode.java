@@ -1,6 +1,6 @@
 package dev.mure.lab;
 
-import dev.mure.lab.control.ControlClient;
+import dev.mure.client.MureClient;
 import dev.mure.lab.control.ManagerDoor;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,8 +35,13 @@ public record ManagerNode(MureProcess process, Path dataDir, String hostAddress,
     }
 
     /** Asks this manager only. */
-    public ControlClient control() {
-        return new ControlClient(List.of(door()));
+    public MureClient control() {
+        return MureClient.local(List.of(socket()));
+    }
+
+    /** Reads from this manager only. */
+    public ClusterReader reader() {
+        return new ClusterReader(List.of(door()));
     }
 
     /** What the command line takes as {@code --host}. */
@@ -49,7 +54,8 @@ public record ManagerNode(MureProcess process, Path dataDir, String hostAddress,
         return Files.exists(socket());
     }
 
-    private Path socket() {
+    /** Its {@code mure.sock}. */
+    public Path socket() {
         return dataDir.resolve("mure.sock");
     }
 }

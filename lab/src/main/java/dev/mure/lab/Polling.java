@@ -35,7 +35,8 @@ public final class Polling {
         }
     }
 
-    private static void pause(String what, long begun, Duration limit) {
+    /** Between two looks; fails when the limit has passed since that {@link System#nanoTime}. */
+    static void pause(String what, long begun, Duration limit) {
         if (System.nanoTime() - begun > limit.toNanos()) {
             throw new LabFailure("waited " + limit.toSeconds() + " seconds for " + what);
         }

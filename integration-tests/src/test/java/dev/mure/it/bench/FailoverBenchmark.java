@@ -108,7 +108,7 @@ final class FailoverBenchmark implements Benchmark {
     private static Duration killAndWrite(ManagerNode leader, ManagerNode other, String name) throws IOException {
         CreateServiceRequest.Builder request =
                 CreateServiceRequest.newBuilder().setSpec(Specs.service(name, "redis:3.0.6", 0));
-        long index = other.control().staleCluster().getIndex();
+        long index = other.reader().staleCluster().getIndex();
         long killed = System.nanoTime();
         // So that a write does not meet a leader that is not dead yet.
         leader.process().kill();

@@ -1,13 +1,13 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
+import dev.mure.client.MureClient;
 import dev.mure.it.Options;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
-import dev.mure.lab.control.ControlClient;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.ServiceSpec;
 import java.time.Duration;
@@ -37,7 +37,7 @@ final class PortChangesBenchmark implements Benchmark {
                 LocalCluster.start(ClusterShape.of(1, agents), new AgentRuntime.Processes(), network);
                 OpenPorts ports = OpenPorts.from(network.host("visitors"),
                         cluster.agents().stream().map(agent -> network.host(agent.name()).address()).toList())) {
-            ControlClient control = cluster.control();
+            MureClient control = cluster.control();
             long begun = System.nanoTime();
             for (int i = 0; i < services; i++) {
                 String _ = control.create(with(Specs.service("s" + i, "redis:3.0.6", 0), FIRST_PORT + i));

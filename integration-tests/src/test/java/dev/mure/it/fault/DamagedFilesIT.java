@@ -9,10 +9,7 @@ import dev.mure.it.cluster.FolderCopy;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.control.ControlException;
-import dev.mure.v1.ListServicesRequest;
-import dev.mure.v1.ListServicesResponse;
-import java.io.IOException;
+import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -78,11 +75,11 @@ class DamagedFilesIT {
         int before = manager.process().log().length();
         manager.process().start();
         await(fault + ": it starts or ends").atMost(LocalCluster.SETTLE_LIMIT).pollDelay(LOOK).pollInterval(LOOK)
-                .ignoreExceptionsMatching(DamagedFilesIT::isNoAnswer)
+                .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                 .until(() -> !manager.process().isAlive() || !services(manager).isEmpty());
         if (manager.process().isAlive()) {
             await(fault).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(LOOK)
-                    .ignoreExceptionsMatching(DamagedFilesIT::isNoAnswer)
+                    .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                     .untilAsserted(() -> assertThat(services(manager)).isEqualTo(services));
             return true;
         }
@@ -95,13 +92,8 @@ class DamagedFilesIT {
         return false;
     }
 
-    private static boolean isNoAnswer(Throwable failure) {
-        return failure instanceof IOException || failure instanceof ControlException;
-    }
-
-    private static List<String> services(ManagerNode manager) throws IOException {
-        return names(manager.door().call("ListServices", ListServicesRequest.getDefaultInstance(),
-                ListServicesResponse.parser(), LIMIT).getServicesList().stream()
+    private static List<String> services(ManagerNode manager) {
+        return names(manager.control().withoutRepeats().withPatience(LIMIT).services().stream()
                 .map(view -> view.getSpec().getName()).toList());
     }
 

@@ -9,6 +9,7 @@ import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.Network;
 import dev.mure.v1.Consistency;
+import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
 import dev.mure.v1.ListNodesRequest;
@@ -109,17 +110,14 @@ final class FaultRounds {
     private record Applied(GetClusterResponse cluster, ListServicesResponse services, ListTasksResponse tasks,
             ListNodesResponse nodes) {
 
-        static Applied by(ManagerNode manager) throws IOException {
+        static Applied by(ManagerNode manager) {
+            ControlGrpc.ControlBlockingStub control = manager.control().withoutRepeats().withPatience(LIMIT).control();
             return new Applied(
-                    manager.door().call("GetCluster",
-                            GetClusterRequest.newBuilder().setConsistency(STALE).setStateDigest(true).build(),
-                            GetClusterResponse.parser(), LIMIT),
-                    manager.door().call("ListServices", ListServicesRequest.newBuilder().setConsistency(STALE).build(),
-                            ListServicesResponse.parser(), LIMIT),
-                    manager.door().call("ListTasks", ListTasksRequest.newBuilder().setConsistency(STALE).build(),
-                            ListTasksResponse.parser(), LIMIT),
-                    manager.door().call("ListNodes", ListNodesRequest.newBuilder().setConsistency(STALE).build(),
-                            ListNodesResponse.parser(), LIMIT));
+                    control.getCluster(
+                            GetClusterRequest.newBuilder().setConsistency(STALE).setStateDigest(true).build()),
+                    control.listServices(ListServicesRequest.newBuilder().setConsistency(STALE).build()),
+                    control.listTasks(ListTasksRequest.newBuilder().setConsistency(STALE).build()),
+                    control.listNodes(ListNodesRequest.newBuilder().setConsistency(STALE).build()));
         }
 
         List<Long> indexes() {
@@ -137,7 +135,8 @@ final class FaultRounds {
     /** At the same index there is nothing to wait for: a difference would stay. */
     private void assertManagersAgree() {
         Map<String, Applied> all = await("all managers are at the same index").atMost(LocalCluster.SETTLE_LIMIT)
-                .pollDelay(Duration.ZERO).pollInterval(LOOK).ignoreExceptionsInstanceOf(IOException.class)
+                .pollDelay(Duration.ZERO).pollInterval(LOOK)
+                .ignoreExceptionsMatching(failure -> failure.getCause() instanceof IOException)
                 .until(this::applied, FaultRounds::isOfOneIndex);
         Applied first = all.values().iterator().next();
         assertThat(all).allSatisfy(
@@ -145,7 +144,7 @@ final class FaultRounds {
                         .isEqualTo(first.contents()));
     }
 
-    private Map<String, Applied> applied() throws IOException {
+    private Map<String, Applied> applied() {
         Map<String, Applied> all = new LinkedHashMap<>();
         for (ManagerNode manager : cluster.managers()) {
             all.put(manager.name(), Applied.by(manager));

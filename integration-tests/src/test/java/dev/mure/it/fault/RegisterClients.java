@@ -2,15 +2,16 @@ package dev.mure.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.client.MureClient;
 import dev.mure.it.Specs;
 import dev.mure.it.history.Linearizability;
 import dev.mure.it.history.Operation;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.control.ControlClient;
-import dev.mure.lab.control.ControlException;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
+import io.grpc.StatusRuntimeException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -66,11 +67,13 @@ final class RegisterClients implements AutoCloseable {
     private Thread start(List<ManagerNode> managers, int client, Random random) {
         List<ManagerNode> ordered = new ArrayList<>(managers);
         Collections.rotate(ordered, client);
-        ControlClient control = new ControlClient(ordered.stream().map(ManagerNode::door).toList());
+        List<Path> sockets = ordered.stream().map(ManagerNode::socket).toList();
         return Thread.ofVirtual().name("register-client-" + client).start(() -> {
             try {
                 while (!stopped) {
-                    act(control, client, registers.get(random.nextInt(REGISTERS)), random.nextInt(3) == 0);
+                    // A new one each time: one that is kept would stay away from a manager that was hurt.
+                    act(MureClient.local(sockets), client, registers.get(random.nextInt(REGISTERS)),
+                            random.nextInt(3) == 0);
                     LockSupport.parkNanos(PACE_NANOS);
                 }
             } catch (Throwable e) {
@@ -79,7 +82,7 @@ final class RegisterClients implements AutoCloseable {
         });
     }
 
-    private void act(ControlClient control, int client, String register, boolean write) {
+    private void act(MureClient control, int client, String register, boolean write) {
         long invoked = System.nanoTime();
         if (write) {
             new Swap(client, register, invoked).run(control);
@@ -113,18 +116,17 @@ final class RegisterClients implements AutoCloseable {
             return holding(current, next);
         }
 
-        void run(ControlClient control) {
+        void run(MureClient control) {
             try {
                 control.update(register, this);
                 ended(new Operation.Swap(seen, next, true), System.nanoTime());
-            } catch (ControlException e) {
-                if (!e.code().equals("aborted")) {
-                    throw e;
+            } catch (StatusRuntimeException e) {
+                switch (e.getStatus().getCode()) {
+                    case ABORTED -> ended(new Operation.Refused(seen), System.nanoTime());
+                    // No manager answered in time.
+                    case UNAVAILABLE, UNKNOWN -> ended(new Operation.Swap(seen, next, false), Long.MAX_VALUE);
+                    default -> throw e;
                 }
-                ended(new Operation.Refused(seen), System.nanoTime());
-            } catch (AssertionError e) {
-                // No manager answered in time.
-                ended(new Operation.Swap(seen, next, false), Long.MAX_VALUE);
             }
         }
 

@@ -71,7 +71,7 @@ class RollingUpgradeIT {
                 assertThat(cluster.cli(now).run("service", "scale", "new=2").exitCode()).isZero();
                 rounds.live("older-manager-shut-out", () -> shutOut(cluster, before, now));
             } catch (AssertionError | RuntimeException e) {
-                Path kept = Path.of("target", "it-logs", "RollingUpgradeIT", commit).toAbsolutePath();
+                Path kept = Path.of("target", "mure-logs", "RollingUpgradeIT", commit).toAbsolutePath();
                 cluster.logs().copyTo(kept);
                 throw new AssertionError(e.getMessage() + "\nLogs: " + kept + cluster.logs().tails(), e);
             }
@@ -97,7 +97,7 @@ class RollingUpgradeIT {
         await("the reason why the task waits").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
                 cluster.cli(now).run("service", "ps", "--no-trunc", "new").out())
                 .contains("3 nodes run an older agent"));
-        assertThat(cluster.control().cluster().getCluster().getFeatureLevel()).isEqualTo(NEW_LEVEL);
+        assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(NEW_LEVEL);
     }
 
     /** Its log and its snapshots have become those of the newer build. */

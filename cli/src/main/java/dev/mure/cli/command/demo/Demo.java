@@ -77,7 +77,7 @@ public final class Demo implements Command {
                 cluster.terminate();
                 cluster.close();
             }
-        } catch (IOException | UncheckedIOException | AssertionError e) {
+        } catch (IOException | UncheckedIOException | LabFailure e) {
             throw folder.isClosed()
                     ? new CommandFailure(ExitCode.INTERRUPTED, "interrupted")
                     : new CommandFailure(ExitCode.FAILURE, LabFailure.line(e) + "; see the logs in " + folder.path());

@@ -95,7 +95,7 @@ final class Story {
     void end() {
         say("That was it. Everything is stopped and removed:");
         expect(ExitCode.OK, "service", "rm", SERVICE);
-        Polling.until("the tasks to end", PATIENCE, () -> cluster.control().tasks().isEmpty());
+        Polling.until("the tasks to end", PATIENCE, () -> cluster.reader().tasks().isEmpty());
         out.flush();
     }
 
@@ -115,7 +115,7 @@ final class Story {
 
     /** The last line that the running task of a slot wrote. */
     private String lastLine(int slot) throws IOException {
-        for (TaskView task : cluster.control().tasks()) {
+        for (TaskView task : cluster.reader().tasks()) {
             if (task.getTask().getSlot() == slot
                     && task.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING) {
                 List<String> lines = Files.readAllLines(folder.resolve(task.getNodeName()).resolve("agent/process")
@@ -155,7 +155,7 @@ final class Story {
     }
 
     private boolean runsAnyOf(String image) {
-        for (TaskView task : cluster.control().tasks()) {
+        for (TaskView task : cluster.reader().tasks()) {
             if (task.getImage().equals(image)
                     && task.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING) {
                 return true;

@@ -38,7 +38,7 @@ public record Expectation(String text, Predicate<Sight> seenIn) {
         for (NodeCondition node : nodes) {
             if (node.life() == Life.CRASHED) {
                 all.add(new Expectation(node.name() + " does not end by itself", _ -> false));
-            } else if (node.diskFull() && node.life() != Life.KILLED) {
+            } else if ((node.diskFull() && node.life() == Life.ENDED) || writesToFullDisk(node, nodes)) {
                 all.add(new Expectation(node.name() + " ends as soon as its log has to grow",
                         _ -> node.life() == Life.ENDED));
             }
@@ -52,6 +52,14 @@ public record Expectation(String text, Predicate<Sight> seenIn) {
         List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
         return managers.stream().filter(one -> managers.stream().filter(one::reaches).count() >= majority(managers))
                 .toList();
+    }
+
+    /** Whether the disk of a manager is full, and entries can still reach its log. */
+    public static boolean writesToFullDisk(NodeCondition node, List<NodeCondition> nodes) {
+        List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
+        long heard = managers.stream()
+                .filter(other -> other.life() == Life.RUNNING && !node.cutFrom().contains(other.name())).count();
+        return node.diskFull() && node.life() == Life.RUNNING && heard >= majority(managers);
     }
 
     private static int majority(List<NodeCondition> managers) {

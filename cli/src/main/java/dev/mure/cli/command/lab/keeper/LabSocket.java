@@ -128,7 +128,7 @@ public record LabSocket(Path folder) {
                 out.writeUTF(answer.text());
                 out.writeUTF(answer.json());
                 out.writeUTF(answer.unseen());
-            } catch (RuntimeException | AssertionError e) {
+            } catch (RuntimeException | LabFailure e) {
                 out.writeBoolean(false);
                 out.writeUTF(LabFailure.line(e));
             }

@@ -3,7 +3,6 @@ package dev.mure.cli.command.lab.keeper;
 import com.google.protobuf.ByteString;
 import dev.mure.cli.command.lab.fault.Expectation;
 import dev.mure.cli.command.lab.fault.NodeCondition;
-import dev.mure.cli.command.lab.fault.NodeCondition.Life;
 import dev.mure.cli.command.lab.fault.Sight;
 import dev.mure.cli.command.lab.fault.Tally;
 import dev.mure.cli.process.TimeSource;
@@ -70,9 +69,9 @@ final class Witness {
 
     private void run() {
         while (true) {
+            List<NodeCondition> now = nodes.get();
             // A log has room set aside, so on a quiet cluster a full disk would go unnoticed for hours.
-            if (nodes.get().stream()
-                    .anyMatch(node -> node.diskFull() && node.life() == Life.RUNNING && node.cutFrom().isEmpty())) {
+            if (now.stream().anyMatch(node -> Expectation.writesToFullDisk(node, now))) {
                 write(BALLAST_BYTES);
             } else if (attends()) {
                 write();

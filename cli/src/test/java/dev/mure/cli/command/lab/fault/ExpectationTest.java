@@ -49,6 +49,16 @@ class ExpectationTest {
     }
 
     @Test
+    void aFullDiskEndsOnlyAManagerThatGetsEntries() {
+        NodeCondition full = new NodeCondition("m1", true, Life.RUNNING, Set.of(), Duration.ZERO, true);
+        NodeCondition alsoCutOff = new NodeCondition("m1", true, Life.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true);
+
+        assertThat(unseen(List.of(full, node("m2"), node("m3")), "m2"))
+                .containsExactly("m1 ends as soon as its log has to grow");
+        assertThat(unseen(List.of(alsoCutOff, node("m2", "m1"), node("m3", "m1")), "m2")).isEmpty();
+    }
+
+    @Test
     void aLostWriteIsToldButNotALostAnswer() {
         tally.acknowledged(1);
         tally.read(2);

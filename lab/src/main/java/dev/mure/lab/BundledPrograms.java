@@ -1,0 +1,56 @@
+package dev.mure.lab;
+
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import java.util.Optional;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+
+/** Managers, agents and the command line as the artifact {@code mure-programs} has them: a resource, so none of their libraries is on a class path. */
+final class BundledPrograms {
+
+    private static final String RESOURCE = "mure-programs.zip";
+    private static final int OLDEST_JDK = 25;
+
+    private BundledPrograms() {}
+
+    /** Into a folder that goes with this JVM; empty without that artifact. */
+    static Optional<Distribution> unpack() {
+        InputStream resource = BundledPrograms.class.getClassLoader().getResourceAsStream(RESOURCE);
+        if (resource == null) {
+            return Optional.empty();
+        }
+        try (ZipInputStream zip = new ZipInputStream(new BufferedInputStream(resource))) {
+            Path folder = ClusterFolder.create("mure-programs-").path();
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path file = folder.resolve(entry.getName()).normalize();
+                if (!entry.isDirectory() && file.startsWith(folder)) {
+                    Files.createDirectories(file.getParent());
+                    Files.copy(zip, file);
+                }
+            }
+            Path launcher = Files.setPosixFilePermissions(folder.resolve("bin/mure"),
+                    PosixFilePermissions.fromString("rwx------"));
+            if (!Files.isExecutable(launcher)) {
+                throw new LabFailure("no program may run in " + ClusterFolder.PARENT
+                        + ": unpack Mure's archive, and name it with -Dmure.dist=FOLDER");
+            }
+            return Optional.of(new Distribution(launcher, jdk()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Tests may run on a JDK that only their build tool knows of. If it is too old the launcher looks for another. */
+    private static Map<String, String> jdk() {
+        return Runtime.version().feature() >= OLDEST_JDK
+                ? Map.of("JAVA_HOME", System.getProperty("java.home"))
+                : Map.of();
+    }
+}

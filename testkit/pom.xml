@@ -1,0 +1,42 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>dev.mure</groupId>
+    <artifactId>mure</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>mure-testkit</artifactId>
+  <name>Mure :: testkit</name>
+  <description>Real clusters to break in JUnit tests, with all that they need.</description>
+
+  <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
+  </properties>
+
+  <dependencies>
+    <!-- First: the lab takes the schema without gRPC, and of two ways to an artifact the first counts. -->
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-lab</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-programs</artifactId>
+      <version>${project.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <!-- Users have their own, 5 or 6. -->
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <scope>provided</scope>
+    </dependency>
+  </dependencies>
+</project>

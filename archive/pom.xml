@@ -30,7 +30,7 @@
     </dependency>
     <dependency>
       <groupId>dev.mure</groupId>
-      <artifactId>mure-client</artifactId>
+      <artifactId>mure-testkit</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>provided</scope>

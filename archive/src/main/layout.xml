@@ -60,6 +60,9 @@
     <delete dir="${out}" />
     <library name="proto" sources="target/generated-sources/protobuf" />
     <library name="client" />
+    <library name="lab" />
+    <library name="testkit" />
+    <library name="programs" module="testkit/programs" sources="src/main" />
     <checksum algorithm="SHA-1" fileext=".sha1">
       <fileset dir="${out}/maven" />
     </checksum>

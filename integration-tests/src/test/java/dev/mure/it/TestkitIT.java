@@ -1,0 +1,54 @@
+package dev.mure.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.SystemProcess;
+import dev.mure.lab.TestFolder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The first test of docs/fault-testing.md as it stands there, in a project that has nothing of Mure but the archive's Maven folder. */
+@Tag("long")
+class TestkitIT {
+
+    private static final String FAILING = """
+            class FailingTest {
+                @org.junit.jupiter.api.Test
+                @dev.mure.testkit.MureCluster(managers = 1, agents = 0)
+                void fails(dev.mure.lab.LocalCluster cluster) {
+                    System.out.println("uses " + cluster.folder());
+                    System.out.println("uses " + dev.mure.lab.Distribution.ofThisBuild().launcher());
+                    throw new AssertionError("on purpose");
+                }
+            }
+            """;
+
+    @Test
+    void killsCutsAndHealsAndLeavesOnlyTheLogsOfAFailure() throws Exception {
+        String mark = UUID.randomUUID().toString();
+        try (TestFolder home = TestFolder.create(); OutsideProject project = new OutsideProject(home.path())) {
+            project.copy("fault-testing.md", "pom.xml", "src/test/java/DyingLeaderTest.java");
+            Files.writeString(project.folder().resolve("src/test/java/FailingTest.java"), FAILING);
+            project.export("MURE_IT_MARK", mark);
+            project.export("MURE_JAVA_HOME", System.getProperty("java.home"));
+
+            assertThat(project.exitCode(project.type("mvn -B -ntp test"))).isOne();
+
+            Path logs = project.folder().resolve("target/mure-logs");
+            assertThat(project.written()).contains("Tests run: 3, Failures: 1, Errors: 0, Skipped: 0", "on purpose",
+                    logs.toString());
+            assertThat(logs.resolve("FailingTest/fails/m1.log")).isNotEmptyFile();
+            assertThat(logs.resolve("DyingLeaderTest")).doesNotExist();
+            await("no process is left").atMost(LocalCluster.SETTLE_LIMIT)
+                    .until(() -> SystemProcess.all().stream().noneMatch(process -> process.mentions(mark)));
+            assertThat(Pattern.compile("uses (/\\S+)").matcher(project.written()).results()).hasSize(2)
+                    .allSatisfy(used -> assertThat(Path.of(used.group(1))).doesNotExist());
+        }
+    }
+}

@@ -19,14 +19,14 @@ public final class ImageFlags {
 
     private ImageFlags() {}
 
-    static FlagSpecs declare(FlagSpecs specs) {
+    public static FlagSpecs declare(FlagSpecs specs) {
         return specs
                 .flag(WITH_LOGIN, "Give the nodes your login for the image's registry, as 'docker login' keeps it.")
                 .flag(UNRESOLVED, "Don't look up in the registry which image exactly the tag means now.");
     }
 
     /** Of a service that gets its image by this command. */
-    static ImageChoice choice(Flags flags) {
+    public static ImageChoice choice(Flags flags) {
         return flags.isSet(UNRESOLVED) ? ImageChoice.IMAGE_CHOICE_UNSPECIFIED : ImageChoice.IMAGE_CHOICE_LOOK_UP;
     }
 

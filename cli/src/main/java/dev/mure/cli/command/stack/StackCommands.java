@@ -15,12 +15,15 @@ public final class StackCommands implements CommandGroup {
 
     @Override
     public List<String> verbs() {
-        return List.of("logs", "ls", "ps", "rm", "rollback", "services");
+        return List.of("config", "deploy", "export", "logs", "ls", "ps", "rm", "rollback", "services");
     }
 
     @Override
     public @Nullable Command verb(String name) {
         return switch (name) {
+            case "config" -> new StackConfig();
+            case "deploy", "up" -> new StackDeploy();
+            case "export" -> new StackExport();
             case "logs" -> ServiceLogs.ofStack();
             case "ls", "list" -> new StackList();
             case "ps" -> new StackTasks();

@@ -1,0 +1,29 @@
+package dev.mure.cli.command.stack;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.compose.ComposeProject;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure stack config}. */
+final class StackConfig implements Command {
+
+    @Override
+    public CommandSpec spec() {
+        return ComposeFlags.declare(FlagSpecs.command("[OPTIONS]",
+                "Check compose files and print them as one, with their variables filled in. Needs no cluster."))
+                .flag("--skip-interpolation", "Leave variables as they are.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        invocation.flags().noArguments();
+        String merged = ComposeFlags.read(invocation, !invocation.flags().isSet("--skip-interpolation"),
+                ComposeProject::config);
+        invocation.out().append(merged);
+        return ExitCode.OK;
+    }
+}

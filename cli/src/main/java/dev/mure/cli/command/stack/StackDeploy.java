@@ -1,0 +1,133 @@
+package dev.mure.cli.command.stack;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.service.ImageFlags;
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.compose.ComposeProject;
+import dev.mure.node.registry.RegistryName;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.ImageChoice;
+import dev.mure.v1.PlanStackRequest;
+import dev.mure.v1.PlanStackResponse;
+import dev.mure.v1.RegistryLogin;
+import dev.mure.v1.StackChange;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure stack deploy}. */
+final class StackDeploy implements Command {
+
+    private static final String RESOLVE = "--resolve-image";
+    /** How managers begin what they say of one service. */
+    private static final Pattern ABOUT_A_SERVICE = Pattern.compile("service (\\S+): ");
+
+    /** What the files say, and where. */
+    private record Application(ComposeProject project, StackSpec stack) {
+
+        String placed(String line) {
+            Matcher service = ABOUT_A_SERVICE.matcher(line);
+            return service.lookingAt()
+                    ? project.placeOf(stack.getName(), service.group(1)).map(place -> place + ": " + line).orElse(line)
+                    : line;
+        }
+    }
+
+    @Override
+    public CommandSpec spec() {
+        FlagSpecs specs = FlagSpecs.command("[OPTIONS] STACK", "Deploy an application from compose files, as one.", "",
+                "Each service is changed when those that it depends on are good. If one fails, all go back, and the command ends with 11."
+                        + " STACK may be left out where the file has a name.")
+                .aliases("up")
+                .flag("--plan", "Change nothing: say what is new, changed, unchanged and gone, and why.")
+                .flag("--prune", "Remove services that are in no file any more.")
+                .value(RESOLVE, "WHEN", "Look up in the registry what tags mean: always (default), changed or never.");
+        return ImageFlags.declare(FollowedStack.declare(ComposeFlags.declare(specs)))
+                .footer("", "Example:", "  mure stack deploy -c compose.yml -c production.yml shop")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        ImageChoice choice = imageChoice(flags);
+        Application application = ComposeFlags.read(invocation, true, project -> new Application(project, project.stack(
+                project.name().filter(_ -> flags.arguments().isEmpty()).orElseGet(() -> flags.onlyArgument("STACK")))));
+        DeployStackRequest.Builder request = DeployStackRequest.newBuilder()
+                .setStack(flags.isSet("--with-registry-auth")
+                        ? withLogins(application.stack(), invocation)
+                        : application.stack())
+                .setPrune(flags.isSet("--prune"))
+                .setImageChoice(choice);
+        try {
+            return flags.isSet("--plan")
+                    ? plan(invocation, application, request)
+                    : deploy(invocation, application, request);
+        } catch (ControlException e) {
+            throw new CommandFailure(e.exitCode(), application.placed(e.getMessage()));
+        }
+    }
+
+    private static ImageChoice imageChoice(Flags flags) {
+        String when = Objects.requireNonNullElse(flags.value(RESOLVE), "always");
+        return switch (when) {
+            case "always" -> ImageFlags.choice(flags);
+            case "changed" -> ImageChoice.IMAGE_CHOICE_KEEP;
+            case "never" -> ImageChoice.IMAGE_CHOICE_UNSPECIFIED;
+            default -> throw Flags.invalid(RESOLVE, when, "always, changed or never");
+        };
+    }
+
+    /** Most applications also have public images, so a registry without a login is no fault. */
+    private static StackSpec withLogins(StackSpec stack, Invocation invocation) {
+        Map<String, Optional<RegistryLogin>> logins = new HashMap<>();
+        StackSpec.Builder with = stack.toBuilder();
+        for (StackService.Builder service : with.getServicesBuilderList()) {
+            logins.computeIfAbsent(RegistryName.of(service.getSpec().getTask().getContainer().getImage()),
+                    registry -> ImageFlags.storedLogin(invocation.environment(), registry))
+                    .ifPresent(service::setRegistryLogin);
+        }
+        return with.build();
+    }
+
+    private static ExitCode plan(Invocation invocation, Application application, DeployStackRequest.Builder request) {
+        PlanStackResponse plan = invocation.client().call(PlanStackRequest.newBuilder().setDeployment(request).build(),
+                PlanStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
+        invocation.warn(plan.getWarningsList().stream().map(application::placed).toList());
+        plan.getChangesList().stream().flatMap(change -> StackWords.planned(change).stream())
+                .forEach(line -> invocation.out().append(line).append('\n'));
+        return ExitCode.OK;
+    }
+
+    private static ExitCode deploy(Invocation invocation, Application application, DeployStackRequest.Builder request) {
+        DeployStackResponse begun = invocation.client().call(request.setRequest(invocation.newRequest(0)).build(),
+                DeployStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
+        invocation.warn(begun.getWarningsList().stream().map(application::placed).toList());
+        for (StackChange change : begun.getChangesList()) {
+            if (change.getEffect() != StackChange.Effect.UNCHANGED) {
+                invocation.out().append(StackWords.doing(change)).append(change.getEffect() == StackChange.Effect.LEFT
+                        ? ", which is in no file: --prune removes it\n"
+                        : "\n");
+            }
+        }
+        String name = application.stack().getName();
+        if (begun.getRolloutIndex() == 0) {
+            invocation.out().append("Stack " + name + " is up to date\n");
+            return ExitCode.OK;
+        }
+        return new FollowedStack(invocation, name).deployed(begun.getRolloutIndex());
+    }
+}

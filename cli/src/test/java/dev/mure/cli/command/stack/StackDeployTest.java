@@ -1,0 +1,138 @@
+package dev.mure.cli.command.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.TestWithManager;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.ImageChoice;
+import dev.mure.v1.ListStacksResponse;
+import dev.mure.v1.PlanStackResponse;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.StackChange;
+import dev.mure.v1.StackChange.Effect;
+import dev.mure.v1.StackServiceView;
+import dev.mure.v1.StackStep.Progress;
+import dev.mure.v1.StackView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StackDeployTest extends TestWithManager {
+
+    private String file = "";
+
+    @BeforeEach
+    void aFileAndALeaderOfThisBuild() throws IOException {
+        file = Files.writeString(folder.resolve("compose.yml"), """
+                name: shop
+                services:
+                  web:
+                    image: web:1
+                """).toString();
+        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+    }
+
+    private static StackChange.Builder service(String name, Effect effect) {
+        return StackChange.newBuilder().setKind("service").setName(name).setEffect(effect);
+    }
+
+    private void begins() {
+        manager.answer("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7)
+                .addChanges(service("shop_db", Effect.UNCHANGED)).addChanges(service("shop_web", Effect.CHANGED))
+                .build());
+    }
+
+    private void shows(StackView.Builder stack) {
+        manager.answer("ListStacks", ListStacksResponse.newBuilder().addStacks(stack).build());
+    }
+
+    private static StackView.Builder stack(RolloutState state, Progress web, String message) {
+        return StackView.newBuilder().setRolloutIndex(7).setState(state).addServices(StackServiceView.newBuilder()
+                .setName("shop_web").setGoodTasks(2).setDesiredTasks(2).setProgress(web).setMessage(message));
+    }
+
+    @Test
+    void saysEachThingOnce() throws IOException {
+        begins();
+        shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 1m5s"));
+        shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 4s"));
+        shows(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
+
+        assertThat(mure("stack", "deploy", "-c", file)).isEqualTo(new Run(ExitCode.OK, """
+                Updating service shop_web
+                shop_web: 2/2  watched for 1m5s
+                shop_web: 2/2  done
+                Stack shop is deployed
+                """, ""));
+        assertThat(DeployStackRequest.parseFrom(manager.bodies("DeployStack").getFirst()))
+                .returns(ImageChoice.IMAGE_CHOICE_LOOK_UP, DeployStackRequest::getImageChoice)
+                .returns("shop", request -> request.getStack().getName());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "ROLLOUT_STATE_PAUSED             | 7 | 10 | mure rollout promote shop_web",
+        "ROLLOUT_STATE_ROLLBACK_COMPLETED | 7 | 11 | stack shop was taken back: shop_web: why",
+        "ROLLOUT_STATE_ROLLBACK_PAUSED    | 7 | 12 | mure stack rollback shop",
+        "ROLLOUT_STATE_COMPLETED          | 9 |  1 | was changed again meanwhile by admin bob"})
+    void endsAsAnUpdateDoes(RolloutState state, long rollout, int exitCode, String words) {
+        begins();
+        shows(stack(state, Progress.DONE, "").setRolloutIndex(rollout).setMessage("shop_web: why")
+                .setAuthor("admin bob"));
+
+        Run run = mure("stack", "deploy", "-c", file);
+
+        assertThat(run.exitCode().number()).isEqualTo(exitCode);
+        assertThat(run.err()).contains(words).hasLineCount(1);
+    }
+
+    @Test
+    void doesNotSayThatNothingWasChangedWhenManagersAreLostAfterwards() {
+        begins();
+        manager.refuse("ListStacks", 503, "unavailable", "no leader");
+
+        assertThat(mure("stack", "deploy", "-c", file).exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN);
+    }
+
+    @Test
+    void aPlanSaysWhy() {
+        manager.answer("PlanStack", PlanStackResponse.newBuilder()
+                .addChanges(service("shop_db", Effect.UNCHANGED))
+                .addChanges(service("shop_web", Effect.CHANGED).addDifferences("task.container.image: web:0 -> web:1"))
+                .addChanges(service("shop_old", Effect.LEFT)).build());
+
+        assertThat(mure("stack", "deploy", "--plan", "-c", file).out()).isEqualTo("""
+                unchanged  service  shop_db
+                changed    service  shop_web
+                             task.container.image: web:0 -> web:1
+                gone       service  shop_old (stays without --prune)
+                """);
+    }
+
+    @Test
+    void whatManagersRefuseGetsItsPlace() {
+        manager.refuse("DeployStack", 404, "not_found", "service blog_web: secret key not found");
+
+        assertThat(mure("stack", "deploy", "-c", file, "blog").err())
+                .endsWith("compose.yml:3: service blog_web: secret key not found\n");
+    }
+
+    @Test
+    void aWrongFileReachesNoManager() throws IOException {
+        Files.writeString(Path.of(file), "services:\n  web:\n    imgae: web:1\n");
+
+        Run run = mure("stack", "deploy", "-c", file, "shop");
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.err()).contains("compose.yml:3", "image").hasLineCount(1);
+        assertThat(manager.requests()).isEmpty();
+    }
+}

@@ -3,6 +3,7 @@ services:
   worker:
     image: ${IMAGE:-redis:3.0.6}
     env_file: ./worker.env
+    environment: [NOT_SET_ANYWHERE]
     user: "1000"
     working_dir: /tmp
     tty: true

@@ -69,7 +69,17 @@ public final class SpecReader {
             spec.setTask(task);
         }
         reader.endpoint(spec, endpoint);
+        leaveOutUnsetVariables(spec);
         return new Read(spec.build(), List.copyOf(reader.unknown));
+    }
+
+    /** Clients send a bare name for {@code --env NAME} or {@code - NAME} when their shell has no such variable. */
+    private static void leaveOutUnsetVariables(ServiceSpec.Builder spec) {
+        List<String> variables = spec.getTask().getContainer().getEnvList();
+        if (!variables.isEmpty()) {
+            spec.getTaskBuilder().getContainerBuilder().clearEnv()
+                    .addAllEnv(variables.stream().filter(variable -> variable.contains("=")).toList());
+        }
     }
 
     /** Its ports stand in two places of the schema. */

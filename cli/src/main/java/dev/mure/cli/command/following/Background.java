@@ -18,6 +18,8 @@ public final class Background {
      */
     public static <T> T show(Environment environment, String check, Supplier<T> shown) {
         try {
+            // Warnings are of no use minutes later.
+            environment.err().flush();
             environment.out().flush();
             try (Interrupts.Registration _ = environment.interrupts().before(() -> {
                 environment.out().append("\nOperation continuing in background.\nUse '" + check

@@ -96,7 +96,7 @@ final class DeployStack implements Decision<DeployStackResponse> {
                 .build());
     }
 
-    private static void checkNames(StackSpec spec) throws Refusal {
+    static void checkNames(StackSpec spec) throws Refusal {
         RequestChecks.require(NAME.matcher(spec.getName()).matches(), "stack: " + SpecValidation.quoted(spec.getName())
                 + " is not a valid name: use 1 to 63 letters, digits and -_, first and last a letter or digit");
         RequestChecks.require(spec.getServicesCount() > 0, "stack " + spec.getName() + " has no services");

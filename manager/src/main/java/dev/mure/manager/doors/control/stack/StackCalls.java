@@ -52,7 +52,7 @@ public final class StackCalls implements ControlMethods.Subject {
     @Override
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getDeployStackMethod(),
-                request -> new DeployStack(request, images.of(request), ids, Caller.current().words()));
+                request -> new DeployStack(request, lookUp(request), ids, Caller.current().words()));
         methods.answer(ControlGrpc.getPlanStackMethod(), request -> plan(request.getDeployment()));
         methods.write(ControlGrpc.getRollBackStackMethod(),
                 request -> new RollBackStack(request.getStack(), ids, Caller.current().words()));
@@ -62,10 +62,16 @@ public final class StackCalls implements ControlMethods.Subject {
         methods.list(ControlGrpc.getListStacksMethod(), (request, state) -> list(state, request));
     }
 
+    /** A wrong name of the stack is told as that, not as one of each service. */
+    private Map<String, LookedUpImage> lookUp(DeployStackRequest request) throws Refusal, InterruptedException {
+        DeployStack.checkNames(request.getStack());
+        return images.of(request);
+    }
+
     /** The leader's thread only gives the state. */
     private PlanStackResponse plan(DeployStackRequest request)
             throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Map<String, LookedUpImage> found = images.of(request);
+        Map<String, LookedUpImage> found = lookUp(request);
         ClusterState state =
                 decisions.commit((pending, _) -> Decided.unchanged(pending), LeaderForwarding.timeLeft());
         DeployStackResponse planned =

@@ -27,6 +27,8 @@ import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Network;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackStep;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -118,6 +120,26 @@ class StoredFormatsTest {
         assertThat(events.get(2).getAttributesList()).extracting(Label::getKey, Label::getValue).contains(
                 tuple("by", "an operator on a manager's machine"), tuple("image.old", "web:1"),
                 tuple("replicas.new", "3"));
+    }
+
+    /** In the middle of its third deployment. */
+    @Test
+    void aBackupWithAStack() throws Exception {
+        ClusterState saved = backup("stack.mure");
+
+        assertThat(saved.featureLevel()).isEqualTo(8);
+        Stack shop = saved.objectNamed(KindCase.STACK, "shop").orElseThrow().getStack();
+        assertThat(shop.getRollout().getStepsList()).extracting(StackStep::getServiceName, StackStep::getProgress)
+                .containsExactly(tuple("shop_db", StackStep.Progress.UNDER_WAY),
+                        tuple("shop_web", StackStep.Progress.WAITING));
+        assertThat(List.of(shop.getPrevious().getSteps(0).getBefore(), shop.getRollout().getSteps(0).getBefore(),
+                shop.getRollout().getSteps(1).getNext()))
+                .extracting(version -> version.getSpec().getTask().getContainer().getImage())
+                .containsExactly("db:1", "db:2", "web:3");
+        assertThat(saved.object(shop.getRollout().getReplacedFileIds(0)))
+                .map(config -> config.getConfig().getData().toStringUtf8()).contains("2");
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
     }
 
     private ClusterState backup(String name) throws IOException {

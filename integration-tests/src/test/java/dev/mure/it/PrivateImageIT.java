@@ -134,6 +134,33 @@ class PrivateImageIT {
     }
 
     @Test
+    void aStackLooksItsTagsUpAnew() throws IOException {
+        String image = registry.name() + "/team/store:latest";
+        registry.push(ENGINE.get(), "redis:3.0.6", image);
+        MureCli user = SHARED.get().cli().with("DOCKER_CONFIG", registry.userFolder()).piping("""
+                services:
+                  store:
+                    image: %s
+                    command: /usr/bin/redis-server --port 0 --unixsocket /tmp/redis.sock
+                    network_mode: host
+                    deploy: {update_config: {monitor: 1s}}
+                """.formatted(image));
+        String[] deploy = {"stack", "deploy", "--with-registry-auth", "-c", "-", "shop"};
+        user.run(deploy).succeeded();
+        ObservedService store = new ObservedService(SHARED.get(), "shop_store");
+        String first = onlyDigest(store.tasks());
+        assertThat(user.run(deploy).succeeded()).isEqualTo("Stack shop is up to date\n");
+
+        registry.push(ENGINE.get(), "redis:3.0.7", image);
+        assertThat(user.run("stack", "deploy", "--resolve-image", "changed", "-c", "-", "shop").succeeded())
+                .isEqualTo("Stack shop is up to date\n");
+        user.run(deploy).succeeded();
+
+        assertThat(onlyDigest(store.running(2))).isNotEqualTo(first);
+        user.run("stack", "rm", "shop").succeeded();
+    }
+
+    @Test
     void anUpdateWaitsForARegistryThatIsAway() throws IOException {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/calm:";

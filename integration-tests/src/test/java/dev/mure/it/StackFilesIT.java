@@ -46,8 +46,17 @@ class StackFilesIT {
         String tasks = docker.type("docker stack ps --quiet " + name).out();
         docker.type(deploy).succeeded();
         assertThat(docker.type("docker stack ps --quiet " + name).out()).isEqualTo(tasks);
+        assertUnchanged(docker, FILES.resolve(name + ".yml").toString(), name);
+        assertUnchanged(docker.piping(docker.run("stack", "export", name).succeeded()), "-", name);
 
         docker.type("docker stack rm " + name).succeeded();
         assertThat(docker.type("docker stack ls --format {{.Name}}").succeeded()).doesNotContain(name);
+    }
+
+    /** Who goes on with our own command has nothing restarted. */
+    private static void assertUnchanged(MureCli mure, String file, String stack) {
+        assertThat(mure.run("stack", "deploy", "--plan", "--resolve-image", "changed", "-c", file, stack).succeeded()
+                .lines())
+                .isNotEmpty().allMatch(line -> line.startsWith("unchanged"));
     }
 }

@@ -26,7 +26,8 @@ final class StackWords {
     /** A line for a service while the stack is under way. */
     static String of(StackServiceView service) {
         String message = service.getMessage().replace('\n', ' ');
-        String tasks = service.getDesiredTasks() == 0 ? "" : service.getGoodTasks() + "/" + service.getDesiredTasks() + "  ";
+        String tasks =
+                service.getDesiredTasks() == 0 ? "" : service.getGoodTasks() + "/" + service.getDesiredTasks() + "  ";
         return tasks + switch (service.getProgress()) {
             case WAITING -> (service.getGoes() ? "to be removed, " : "") + (message.isEmpty() ? "next" : message);
             case UNDER_WAY -> service.getGoes() ? "being removed" : message.isEmpty() ? "under way" : message;

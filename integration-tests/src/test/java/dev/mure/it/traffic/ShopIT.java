@@ -1,0 +1,159 @@
+package dev.mure.it.traffic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.docker.MachineImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
+import dev.mure.lab.SystemCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The life of a whole application on three hosts with an engine each, while leaders are killed and visitors come. */
+@Order(1)
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
+@Tag("long")
+class ShopIT {
+
+    private static final List<String> NODES = List.of("a1", "a2", "a3");
+    private static final EngineHosts HOSTS = new EngineHosts(NODES.toArray(String[]::new));
+    private static final String FILE = Path.of("src/test/resources/shop/compose.yml").toAbsolutePath().toString();
+    private static final Duration DEPLOYMENT_LIMIT = Duration.ofMinutes(4);
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 3), ShopIT::engines, HOSTS::network);
+
+    private final LocalCluster cluster = SHARED.get();
+    private final MureCli mure = cluster.cli();
+
+    private static AgentRuntime engines() {
+        AgentRuntime engines = HOSTS.runtime();
+        for (String node : NODES) {
+            MachineImages.makeBusybox(HOSTS.engine(node).api());
+            HOSTS.shareMounts(node);
+        }
+        return engines;
+    }
+
+    @Test
+    void isDeployedChangedBrokenTakenBackAndExportedWithoutALostRequest(@TempDir Path folder) throws IOException {
+        assertThat(deploy(mure).await(DEPLOYMENT_LIMIT).succeeded()).endsWith("Stack shop is deployed\n");
+        assertOpenAsWritten();
+        String untouched = tasks("shop_db") + tasks("shop_proxy");
+
+        try (Visits visits = Visits.toPort(8080, HOSTS.network(), NODES, 1)) {
+            change();
+            breakInTheMiddle();
+            withoutItsLeader(mure.start("stack", "rollback", "shop"), "going back").succeeded();
+            assertThat(page("a2", 8080)).as("what jobs did stays").isEqualTo("release 1, open, migrations:3");
+            deployItsExport(folder.resolve("exported.yml"));
+
+            Visits.Count count = visits.end();
+            assertThat(count.losses()).isEmpty();
+            assertThat(count.sent()).isGreaterThan(100);
+        }
+        assertThat(tasks("shop_db") + tasks("shop_proxy")).isEqualTo(untouched);
+        remove();
+    }
+
+    private void assertOpenAsWritten() {
+        for (String node : NODES) {
+            await("the shop on " + node).atMost(LocalCluster.SETTLE_LIMIT)
+                    .untilAsserted(() -> assertThat(page(node, 8080)).isEqualTo("release 1, open, migrations:1"));
+        }
+        assertThat(page("a1", 8090)).isEqualTo("on the node itself");
+        assertThat(on("a1", "redis-cli -h 127.0.0.1 PING")).contains("NOAUTH");
+        assertThat(on("visitors", "redis-cli -h " + address("a1") + " PING")).contains("Connection refused");
+    }
+
+    private void change() {
+        MureCli second = mure.with("RELEASE", "2").with("BANNER", "sale");
+        assertThat(second.run("stack", "deploy", "--plan", "-c", FILE, "shop").succeeded()).containsSubsequence(
+                "changed    config   shop_banner", "unchanged  service  shop_db", "changed    service  shop_migrate",
+                "task.container.env.RELEASE: 1 -> 2", "changed    service  shop_web", "unchanged  service  shop_proxy");
+
+        withoutItsLeader(deploy(second), "shop_migrate: 1/1  done").succeeded();
+
+        assertThat(page("a1", 8080)).isEqualTo("release 2, sale, migrations:2");
+    }
+
+    private void breakInTheMiddle() {
+        CliResult broken = withoutItsLeader(deploy(mure.with("RELEASE", "3").with("WEB", "broken")), "going back");
+
+        assertThat(broken.exitCode()).as(broken.toString()).isEqualTo(11);
+        assertThat(broken.err()).contains("stack shop was taken back: shop_web.", "| no such release");
+        assertThat(mure.run("stack", "logs", "shop").succeeded()).contains("worker 3 at work", "no such release");
+        assertThat(mure.run("exec", "shop_worker.1", "env").succeeded()).contains("RELEASE=2");
+        assertThat(page("a3", 8080)).startsWith("release 2, sale");
+    }
+
+    private void deployItsExport(Path file) throws IOException {
+        String exported = mure.run("stack", "export", "shop").succeeded();
+        assertThat(exported).doesNotContain("only-for-this-test");
+        Files.writeString(file, exported);
+
+        assertThat(mure.run("stack", "deploy", "--prune", "--resolve-image", "never", "-c", file.toString(), "shop")
+                .succeeded())
+                .as(exported).isEqualTo("Stack shop is up to date\n");
+    }
+
+    private void remove() {
+        assertThat(mure.run("stack", "services", "--quiet", "shop").succeeded()).hasLineCount(6);
+        mure.run("stack", "rm", "shop").succeeded();
+        await("its network is gone").atMost(LocalCluster.SETTLE_LIMIT)
+                .until(() -> mure.run("network", "ls", "--quiet").succeeded().isEmpty());
+        assertThat(mure.run("secret", "ls", "--quiet").succeeded()).isEmpty();
+        assertThat(mure.run("volume", "ls").succeeded()).contains("shop_data");
+    }
+
+    private static RunningCli deploy(MureCli user) {
+        return user.start("stack", "deploy", "-c", FILE, "shop");
+    }
+
+    /** Kills the leader when the command has said that. */
+    private CliResult withoutItsLeader(RunningCli command, String words) {
+        await(words).atMost(DEPLOYMENT_LIMIT).until(() -> command.written().contains(words) || !command.isAlive());
+        ManagerNode leader = cluster.awaitLeader();
+        leader.process().kill();
+        CliResult result = command.await(DEPLOYMENT_LIMIT);
+        System.out.println("DEBUG " + result);
+        leader.process().start();
+        cluster.awaitComplete();
+        return result;
+    }
+
+    private String tasks(String service) {
+        return mure.run("service", "ps", "--quiet", "--filter", "desired-state=running", service).succeeded();
+    }
+
+    private static String page(String node, int port) {
+        return on("visitors", "busybox wget -q -Y off -O - http://" + address(node) + ":" + port + "/");
+    }
+
+    private static String address(String node) {
+        return HOSTS.network().host(node).address();
+    }
+
+    private static String on(String host, String line) {
+        List<String> command = new ArrayList<>(HOSTS.network().host(host).launcher());
+        command.addAll(List.of("sh", "-c", line + " 2>&1 || true"));
+        return SystemCommand.run(command);
+    }
+}

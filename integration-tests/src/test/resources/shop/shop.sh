@@ -1,0 +1,31 @@
+# All programs of the shop but its database.
+set -eu
+/bin/busybox --install -s /bin 2>/dev/null || true
+
+ask() {
+    read -r _ password </run/secrets/password
+    { printf 'AUTH %s\r\n%s\r\nQUIT\r\n' "$password" "$1"; sleep 1; } | nc db 6379 | tr -d '\r' | grep '^:'
+}
+
+case $1 in
+    migrate) ask "RPUSH migrations $RELEASE" ;;
+    worker)
+        echo "worker $RELEASE at work"
+        exec sleep 3600
+        ;;
+    web)
+        [ "$RELEASE" != broken ] || { echo "no such release" >&2; exit 1; }
+        grep -q '^tmpfs /www ' /proc/mounts
+        until migrations=$(ask 'LLEN migrations'); do :; done
+        echo "release $RELEASE, $(cat /banner), migrations$migrations" | tee /www/long >/www/index.html
+        exec httpd -f -p 0.0.0.0:80 -h /www
+        ;;
+    proxy)
+        echo 'P:/:http://web:80/' >/tmp/httpd.conf
+        exec httpd -f -p 0.0.0.0:80 -c /tmp/httpd.conf
+        ;;
+    probe)
+        echo 'on the node itself' >/tmp/index.html
+        exec httpd -f -p 0.0.0.0:8090 -h /tmp
+        ;;
+esac

@@ -1,5 +1,6 @@
 package dev.mure.compose;
 
+import dev.mure.docker.StackLabel;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -33,7 +34,7 @@ final class Declarations {
     /** The key of what belongs to the stack. The first declaration of a name holds. */
     String own(String section, String name, Value declaration) {
         return declare(section, name,
-                declaration.withAny("labels", declaration.get("labels").without(Namespace.LABEL)));
+                declaration.withAny("labels", declaration.get("labels").without(StackLabel.KEY)));
     }
 
     /** The key of what a service uses, which is external unless it was declared before. */

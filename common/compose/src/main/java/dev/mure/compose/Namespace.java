@@ -1,10 +1,10 @@
 package dev.mure.compose;
 
 import com.google.protobuf.Descriptors.Descriptor;
+import dev.mure.docker.StackLabel;
 
 /** A stack's name with the networks, volumes, secrets and configs that its document declares: what the short names in services mean. */
 record Namespace(String stack, Value document, Warnings warnings, Budget budget) {
-    static final String LABEL = "com.docker.stack.namespace";
 
     Namespace(String stack, Value document, Warnings warnings) {
         this(stack, document, warnings, new Budget());
@@ -61,6 +61,6 @@ record Namespace(String stack, Value document, Warnings warnings, Budget budget)
 
     /** With the stack's label among its {@code labels}. */
     Value labelled(Value owner) {
-        return owner.with("labels", owner.get("labels").with(LABEL, stack));
+        return owner.with("labels", owner.get("labels").with(StackLabel.KEY, stack));
     }
 }

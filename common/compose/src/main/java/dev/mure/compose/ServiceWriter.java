@@ -3,6 +3,7 @@ package dev.mure.compose;
 import com.google.protobuf.Message;
 import dev.mure.docker.HostText;
 import dev.mure.docker.PortEntry;
+import dev.mure.docker.StackLabel;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.Mount;
@@ -74,7 +75,7 @@ final class ServiceWriter {
         container.getUlimitsList().forEach(limit -> ulimits.put(limit.getName(),
                 EMPTY.with("soft", EMPTY.asBare(limit.getSoft())).with("hard", EMPTY.asBare(limit.getHard()))));
         return withNetworks(service)
-                .withAny("labels", service.get("labels").without(Namespace.LABEL))
+                .withAny("labels", service.get("labels").without(StackLabel.KEY))
                 .withAny("deploy", deploy(service.get("deploy")))
                 .withAny("environment", Forms.pairs(list(container.getEnvList(), Value::of)).filter(Value::isGiven))
                 .withAny("ports", list(PortEntry.of(spec), port -> Ports.longForm(EMPTY, port)))
@@ -93,7 +94,7 @@ final class ServiceWriter {
 
     private Value deploy(Value fields) {
         Value deploy = fields
-                .withAny("labels", fields.get("labels").without(Namespace.LABEL).without(ServiceReader.IMAGE_LABEL))
+                .withAny("labels", fields.get("labels").without(StackLabel.KEY).without(ServiceReader.IMAGE_LABEL))
                 .withAny("placement",
                         fields.get("placement").withAny("preferences", list(
                                 spec.getTask().getPlacement().getPreferencesList(),

@@ -38,7 +38,7 @@ final class StackRemove implements Command {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }
-                ExitCode _ = StackMembers.nothingIn(stack, invocation);
+                ExitCode _ = StackWords.nothingIn(stack, invocation);
                 exitCode = ExitCode.FAILURE;
             }
         }

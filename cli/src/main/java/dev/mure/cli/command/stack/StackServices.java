@@ -9,6 +9,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.command.service.ServiceTable;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.docker.StackLabel;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
 import java.util.ArrayList;
@@ -31,12 +32,12 @@ final class StackServices implements Command {
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
                 .addAllLabels(filters.of("label"))
-                .addLabels(StackMembers.LABEL + '=' + stack)
+                .addLabels(StackLabel.KEY + '=' + stack)
                 .setConsistency(StaleReads.consistency(flags))
                 .build(), ListServicesResponse.getDefaultInstance());
         StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
         if (response.getServicesCount() == 0) {
-            return StackMembers.nothingIn(stack, invocation);
+            return StackWords.nothingIn(stack, invocation);
         }
         return ServiceTable.print(new ArrayList<>(response.getServicesList()), invocation);
     }

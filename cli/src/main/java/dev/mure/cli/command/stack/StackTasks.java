@@ -7,6 +7,7 @@ import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.command.tasks.TaskList;
 import dev.mure.cli.process.CommandFailure;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.docker.StackLabel;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.ListTasksRequest;
@@ -27,7 +28,7 @@ final class StackTasks implements Command {
         String stack = invocation.flags().onlyArgument("STACK");
         ListTasksRequest.Builder tasks = TaskList.filter(invocation).toBuilder();
         for (ServiceView service : invocation.client().call(ListServicesRequest.newBuilder()
-                .addLabels(StackMembers.LABEL + '=' + stack)
+                .addLabels(StackLabel.KEY + '=' + stack)
                 .setConsistency(tasks.getConsistency())
                 .build(), ListServicesResponse.getDefaultInstance()).getServicesList()) {
             tasks.addServices(service.getId());

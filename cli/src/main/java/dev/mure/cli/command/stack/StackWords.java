@@ -1,5 +1,7 @@
 package dev.mure.cli.command.stack;
 
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;
@@ -34,6 +36,12 @@ final class StackWords {
             case FAILED -> "failed";
             case DONE, UNRECOGNIZED -> "done";
         };
+    }
+
+    /** Says so in Docker's words, and as there it is no failure to look. */
+    static ExitCode nothingIn(String stack, Invocation invocation) {
+        invocation.err().append("Nothing found in stack: ").append(stack).append('\n');
+        return ExitCode.OK;
     }
 
     /** What is being done, as Docker says it. */

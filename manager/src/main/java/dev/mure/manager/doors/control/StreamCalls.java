@@ -1,5 +1,6 @@
 package dev.mure.manager.doors.control;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.api.Statuses;
@@ -7,7 +8,6 @@ import dev.mure.manager.doors.streams.AgentStreams;
 import dev.mure.manager.doors.streams.TaskCommands;
 import dev.mure.manager.doors.streams.TaskLogs;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ReadLog;

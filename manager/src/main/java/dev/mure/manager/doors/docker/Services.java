@@ -8,7 +8,7 @@ import dev.mure.docker.RoundTrip;
 import dev.mure.docker.ServiceDocument;
 import dev.mure.docker.SpecReader;
 import dev.mure.docker.TaggedImage;
-import dev.mure.manager.state.spec.DefaultNetwork;
+import dev.mure.manager.doors.api.DefaultNetwork;
 import dev.mure.manager.state.spec.PlaceLabels;
 import dev.mure.node.template.Document;
 import dev.mure.v1.ControlGrpc;

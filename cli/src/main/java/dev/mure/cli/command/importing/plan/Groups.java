@@ -1,5 +1,6 @@
 package dev.mure.cli.command.importing.plan;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.docker.swarm.SwarmService;
 import java.util.ArrayList;
@@ -12,8 +13,6 @@ import java.util.TreeSet;
 
 /** Which services move together: the networks of the swarm and those of Mure don't reach each other. */
 final class Groups {
-
-    private static final String STACK = "com.docker.stack.namespace";
 
     private Groups() {}
 
@@ -36,7 +35,7 @@ final class Groups {
 
     private static boolean isMeant(SwarmService service, String name) {
         return service.name().equals(name) || service.spec().getLabelsList().stream()
-                .anyMatch(label -> label.getKey().equals(STACK) && label.getValue().equals(name));
+                .anyMatch(label -> label.getKey().equals(StackLabel.KEY) && label.getValue().equals(name));
     }
 
     private static List<List<SwarmService>> all(SwarmSide swarm) {

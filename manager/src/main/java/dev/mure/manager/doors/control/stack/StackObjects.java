@@ -1,5 +1,6 @@
 package dev.mure.manager.doors.control.stack;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.control.object.CreateNetwork;
 import dev.mure.manager.doors.control.object.PutFile;
 import dev.mure.manager.doors.control.object.RemoveFile;
@@ -8,7 +9,6 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.FileKind;

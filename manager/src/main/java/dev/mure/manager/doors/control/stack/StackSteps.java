@@ -1,5 +1,7 @@
 package dev.mure.manager.doors.control.stack;
 
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.doors.api.DefaultNetwork;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.Lookup;
 import dev.mure.manager.doors.control.service.GivenLogin;
@@ -13,8 +15,6 @@ import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.limits.Limits;
-import dev.mure.manager.state.spec.DefaultNetwork;
-import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;

@@ -1,12 +1,12 @@
 package dev.mure.manager.doors.control.stack;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.planning.stack.StepJudge;
 import dev.mure.manager.planning.stack.StepStatus;
 import dev.mure.manager.planning.stack.Turns;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.RolloutState;

@@ -1,9 +1,9 @@
 package dev.mure.manager.doors.control.stack;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.Lookup;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject;

@@ -1,5 +1,7 @@
-package dev.mure.manager.state.spec;
+package dev.mure.manager.doors.api;
 
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.v1.Node;
 import dev.mure.v1.ServiceSpec;
 import java.util.Collection;

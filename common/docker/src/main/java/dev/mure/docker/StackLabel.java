@@ -1,4 +1,4 @@
-package dev.mure.manager.state.spec;
+package dev.mure.docker;
 
 import dev.mure.v1.Label;
 import java.util.Collection;
@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /** What is in a stack says so by Docker's label, whoever made it. */
 public final class StackLabel {
 
-    private static final String KEY = "com.docker.stack.namespace";
+    public static final String KEY = "com.docker.stack.namespace";
 
     private StackLabel() {}
 

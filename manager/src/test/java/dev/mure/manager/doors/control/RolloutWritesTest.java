@@ -322,7 +322,9 @@ class RolloutWritesTest {
             ControlGrpc.getUnlockManagerMethod().getFullMethodName(),
             ControlGrpc.getBackUpClusterMethod().getFullMethodName(),
             ControlGrpc.getExplainMethod().getFullMethodName(), ControlGrpc.getReadLogsMethod().getFullMethodName(),
-            ControlGrpc.getExecMethod().getFullMethodName(), ControlGrpc.getForwardMethod().getFullMethodName());
+            ControlGrpc.getExecMethod().getFullMethodName(), ControlGrpc.getForwardMethod().getFullMethodName(),
+            ControlGrpc.getExportStackMethod().getFullMethodName(),
+            ControlGrpc.getPlanImportMethod().getFullMethodName());
 
     @Test
     void everythingButReadsGoesToTheLeader() {

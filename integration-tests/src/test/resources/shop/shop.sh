@@ -4,7 +4,7 @@ set -eu
 
 ask() {
     read -r _ password </run/secrets/password
-    { printf 'AUTH %s\r\n%s\r\nQUIT\r\n' "$password" "$1"; sleep 1; } | nc db 6379 | tr -d '\r' | grep '^:'
+    printf 'AUTH %s\r\n%s\r\nQUIT\r\n' "$password" "$1" | nc db 6379 | tr -d '\r' | grep '^:'
 }
 
 case $1 in
@@ -20,10 +20,7 @@ case $1 in
         echo "release $RELEASE, $(cat /banner), migrations$migrations" | tee /www/long >/www/index.html
         exec httpd -f -p 0.0.0.0:80 -h /www
         ;;
-    proxy)
-        echo 'P:/:http://web:80/' >/tmp/httpd.conf
-        exec httpd -f -p 0.0.0.0:80 -c /tmp/httpd.conf
-        ;;
+    proxy) exec nc -ll -p 80 -e /bin/busybox nc web 80 ;;
     probe)
         echo 'on the node itself' >/tmp/index.html
         exec httpd -f -p 0.0.0.0:8090 -h /tmp

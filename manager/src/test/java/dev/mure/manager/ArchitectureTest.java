@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The order of docs/architecture.md: who may know whom inside the manager. */
+/** The order of docs/developers/architecture.md: who may know whom inside the manager. */
 class ArchitectureTest {
 
     private static final String ROOT = "dev.mure.manager";

@@ -2,7 +2,7 @@ package dev.mure.manager.state.limits;
 
 import java.time.Duration;
 
-/** The limits that callers of a manager run into. Each is far above what normal use needs, and each is in docs/security.md. */
+/** The limits that callers of a manager run into. Each is far above what normal use needs, and each is in docs/developers/limits.md. */
 public final class Limits {
 
     /** Bytes of a gRPC message, either way. */

@@ -14,7 +14,7 @@ import java.time.Duration;
  */
 public record Patience(Duration head, Duration body, Duration answer, Duration message, Duration idle) {
 
-    /** What docs/security.md says. */
+    /** What docs/developers/limits.md says. */
     public static final Patience USUAL = new Patience(Duration.ofSeconds(10), Duration.ofSeconds(30),
             Duration.ofSeconds(120), Duration.ofSeconds(30), Duration.ofSeconds(60));
 }

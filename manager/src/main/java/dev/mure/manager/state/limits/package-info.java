@@ -1,5 +1,5 @@
 /**
- * What callers can't exceed, in one place: sizes, counts, rates, times. The table in docs/security.md names each.
+ * What callers can't exceed, in one place: sizes, counts, rates, times. The table in docs/developers/limits.md names each.
  *
  * <p>Neighbours: {@code api}, {@code http} and {@code dispatcher} enforce it.
  */

@@ -66,10 +66,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Makes every call as every kind of caller over real TLS, and holds what happens against the table in docs/security.md. */
+/** Makes every call as every kind of caller over real TLS, and holds what happens against the table in docs/developers/access.md. */
 class AccessMatrixTest {
 
-    private static final Path DOCUMENT = Path.of("../docs/security.md");
+    private static final Path DOCUMENT = Path.of("../docs/developers/access.md");
     private static final String REMOVED = "gone";
     private static final Set<Status.Code> NO = EnumSet.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);
     private static final String CLUSTER = "0cluster00000000000000000";

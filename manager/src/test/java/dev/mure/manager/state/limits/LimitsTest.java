@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 
 class LimitsTest {
 
-    private static final Path DOCUMENT = Path.of("../docs/security.md");
+    private static final Path DOCUMENT = Path.of("../docs/developers/limits.md");
 
-    /** By name the value, as the table in docs/security.md writes both. */
+    /** By name the value, as the table in docs/developers/limits.md writes both. */
     @Test
     void theDocumentNamesEachLimitWithItsValue() throws Exception {
         Map<String, String> here = new TreeMap<>();

@@ -65,6 +65,24 @@ groups:
           summary: "Nodes of {{ $labels.cluster }} are down"
           description: "'mure node ls' says which."
 
+      - alert: MureServiceLacksTasks
+        expr: max by (cluster, service) ((mure_service_desired_tasks - mure_service_running_tasks) and on (cluster, instance) mure_ready == 1) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Service {{ $labels.service }} has {{ $value }} fewer tasks than it should"
+          description: "'mure explain {{ $labels.service }}' says why."
+
+      - alert: MureServiceDown
+        expr: max by (cluster, service) ((mure_service_desired_tasks > 0 unless mure_service_running_tasks > 0) and on (cluster, instance) mure_ready == 1)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Service {{ $labels.service }} has no running task"
+          description: "'mure explain {{ $labels.service }}' says why."
+
       - alert: MureTasksWithoutNode
         expr: max by (cluster) (mure_tasks{state="pending"} and on (cluster, instance) mure_ready == 1) > 0
         for: 10m

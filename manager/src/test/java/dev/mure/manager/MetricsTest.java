@@ -39,6 +39,16 @@ class MetricsTest {
     static void start(@TempDir Path dir) throws Exception {
         manager = RunningManager.start(dir);
         Awaitility.await().atMost(SOON).until(() -> manager.get("/health/ready").status() == 200);
+        create("web", "\"replicated\": {\"replicas\": 2}");
+        create("migrate", "\"replicatedJob\": {\"totalCompletions\": 1}");
+    }
+
+    /** No node is there to run it. */
+    private static void create(String name, String mode) throws IOException {
+        RawHttp.Whole answer = manager.call("CreateService", """
+                {"request": {"id": "create-%1$s"}, "spec": {"name": "%1$s", %2$s, "task": {"container": {"image": "web:1"}}}}
+                """.formatted(name, mode));
+        assertThat(answer.status()).as(answer.text()).isEqualTo(200);
     }
 
     @AfterAll
@@ -81,6 +91,13 @@ class MetricsTest {
                 }
             }
         });
+    }
+
+    @Test
+    void aServiceThatLacksTasksIsSeenAndAJobIsNot() throws IOException {
+        assertThat(value("mure_service_desired_tasks{service=\"web\"}")).isEqualTo(2);
+        assertThat(value("mure_service_running_tasks{service=\"web\"}")).isZero();
+        assertThat(text()).doesNotContain("_tasks{service=\"migrate\"}");
     }
 
     @Test

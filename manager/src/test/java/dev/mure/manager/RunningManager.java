@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.UnixDomainSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -73,6 +74,14 @@ final class RunningManager {
     RawHttp.Whole get(String path, String... headers) throws IOException {
         try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(socket))) {
             return client.get(path, headers);
+        }
+    }
+
+    /** Calls a method of the Control API with JSON. */
+    RawHttp.Whole call(String method, String request) throws IOException {
+        try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(socket))) {
+            return client.post("/mure.v1.Control/" + method, "application/json",
+                    request.getBytes(StandardCharsets.UTF_8));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mure.manager.doors.metrics;
 
+import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.DiskUse;
@@ -8,6 +9,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
@@ -21,6 +23,7 @@ import java.util.OptionalDouble;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToIntBiFunction;
 import java.util.stream.Collectors;
 
 /** What the cluster's state holds, as one manager has applied it, and how much of the disk it takes. */
@@ -43,6 +46,10 @@ public final class StateMetrics {
                 to -> tally(state.get().nodes(), Node::getState, NodeState.values(), "NODE_STATE_", to));
         metrics.gauges("mure_rollouts", "Services by the state of their newest rollout.", "state",
                 to -> tally(state.get().rollouts(), Rollout::getState, RolloutState.values(), "ROLLOUT_STATE_", to));
+        metrics.gauges("mure_service_desired_tasks", "Tasks that a service should have.", "service",
+                to -> services(state.get(), ServiceViews::desiredTasks, to));
+        metrics.gauges("mure_service_running_tasks", "Tasks of a service that run.", "service",
+                to -> services(state.get(), ServiceViews::runningTasks, to));
     }
 
     /** Adds what lies on the disk. What can't be read is left out. */
@@ -80,6 +87,14 @@ public final class StateMetrics {
         to.call(state.rollouts().size(), "rollout");
         to.call(state.tasks().size(), "task");
         to.call(state.requestCount(), "request");
+    }
+
+    /** As {@code service ls} counts. Jobs are left out: their tasks are meant to end. */
+    private static void services(ClusterState state, ToIntBiFunction<ServiceViews, Service> count,
+            GaugeWithCallback.Callback to) {
+        ServiceViews views = new ServiceViews(state);
+        state.services().stream().filter(service -> !service.hasJob() && !service.getRemoved())
+                .forEach(service -> to.call(count.applyAsInt(views, service), service.getName()));
     }
 
     /** Nobody knows what has become of tasks on nodes that are down: they count as running nowhere. */

@@ -62,7 +62,7 @@ public final class RawHttp implements AutoCloseable {
         out = socket.getOutputStream();
     }
 
-    Whole post(String path, String contentType, byte[] body, String... headers) throws IOException {
+    public Whole post(String path, String contentType, byte[] body, String... headers) throws IOException {
         send("POST", path, contentType, body, headers);
         Head head = head();
         return new Whole(head.status, head.headers, body(head));

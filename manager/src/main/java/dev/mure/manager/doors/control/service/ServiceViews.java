@@ -52,10 +52,7 @@ public final class ServiceViews {
 
     public ServiceView service(Service service) {
         int desired = desiredTasks(service);
-        int running = (int) state.tasksOfService(service.getId())
-                .stream()
-                .filter(task -> TaskFate.runs(state, task))
-                .count();
+        int running = runningTasks(service);
         ServiceView.Builder view = ServiceView.newBuilder()
                 .setId(service.getId())
                 .setMeta(service.getMeta())
@@ -105,10 +102,15 @@ public final class ServiceViews {
     }
 
     /** A global service has a slot for each of its nodes. */
-    private int desiredTasks(Service service) {
+    public int desiredTasks(Service service) {
         return service.hasGlobal()
                 ? Slot.existingOf(state, service.getId()).size()
                 : service.getReplicated().getReplicas();
+    }
+
+    /** Those on nodes that are down don't count. */
+    public int runningTasks(Service service) {
+        return (int) state.tasksOfService(service.getId()).stream().filter(task -> TaskFate.runs(state, task)).count();
     }
 
     TaskView task(Task task) {

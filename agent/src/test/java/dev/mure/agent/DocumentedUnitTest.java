@@ -13,7 +13,7 @@ class DocumentedUnitTest {
     /** By default systemd ends all processes of a unit, and the unit when one of them ran out of memory. */
     @Test
     void tasksOutliveARestartOfTheAgentsUnit() throws IOException {
-        String manual = Files.readString(Path.of("../docs/operating.md"));
+        String manual = Files.readString(Path.of("../docs/install.md"));
         String unit = manual.substring(manual.indexOf("```ini"), manual.indexOf("\n```\n", manual.indexOf("```ini")));
         assertThat(unit.lines()).contains("KillMode=process", "Delegate=yes", "TasksMax=infinity")
                 .noneMatch(line -> line.startsWith("Private"));

@@ -80,8 +80,13 @@ public final class MureCli {
 
     /** Types a line into a shell that finds {@code mure}, as somebody does who copies it from a message. */
     public CliResult type(String line) {
+        return startTyping(line).await(LIMIT);
+    }
+
+    /** The same for a line that may take long. */
+    public RunningCli startTyping(String line) {
         String path = distribution.launcher().getParent() + ":" + System.getenv("PATH");
-        return start(List.of("env", "PATH=" + path, "sh", "-c", line), List.of(line)).await(LIMIT);
+        return start(List.of("env", "PATH=" + path, "sh", "-c", line), List.of(line));
     }
 
     /** Starts a command. */

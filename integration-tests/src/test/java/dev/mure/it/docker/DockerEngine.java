@@ -49,7 +49,9 @@ public final class DockerEngine implements AutoCloseable {
         /** Containers go on while it does not run. */
         LIVE_RESTORE,
         /** Its kernel has no means to limit what containers use. */
-        NO_CONTROLLERS
+        NO_CONTROLLERS,
+        /** It has {@code docker0}, as that of a user does. Only on a host of its own. */
+        DEFAULT_BRIDGE
     }
 
     private final Path socket;
@@ -93,9 +95,9 @@ public final class DockerEngine implements AutoCloseable {
     }
 
     /** Starts one on a host of its own, whose containers can have networks. */
-    public static DockerEngine start(Network.Host host) {
+    public static DockerEngine start(Network.Host host, Trait... traits) {
         requireAll();
-        return withImages(own(OwnDaemon.start(program().orElseThrow(), List.of(), host.launcher())));
+        return withImages(own(OwnDaemon.start(program().orElseThrow(), List.of(traits), host.launcher())));
     }
 
     private static void requireAll() {
@@ -230,7 +232,10 @@ public final class DockerEngine implements AutoCloseable {
                     "--exec-root", folder.path().resolve("exec").toString(),
                     "--pidfile", folder.path().resolve("pid").toString(),
                     "--config-file", emptyConfiguration(folder).toString(), "--log-level", "debug",
-                    "--bridge", "none", "--node-generic-resource", "gpu=" + GPU));
+                    "--node-generic-resource", "gpu=" + GPU));
+            if (launcher.isEmpty() || !traits.contains(Trait.DEFAULT_BRIDGE)) {
+                command.addAll(List.of("--bridge", "none"));
+            }
             if (launcher.isEmpty()) {
                 // The packet filter is the machine's, and most tests need no network.
                 command.addAll(List.of("--iptables=false", "--ip-forward=false"));

@@ -47,6 +47,13 @@ public final class MachineImages {
                 List.of("/bin/busybox", "sh", "-c", "trap exit TERM; /bin/busybox sleep 3600 & wait"), 80);
     }
 
+    /** Makes what the manual's readers pull from a registry: {@code busybox} with a name for each of its commands, and {@code redis:7}. */
+    public static void makeThoseOfTheManual(EngineApi engine) {
+        engine.importImage("busybox", "latest",
+                archive("latest", List.of("sh", "cat", "httpd", "wget"), "/bin/busybox"), List.of("sh"), 80);
+        image(engine, "7", List.of(PROGRAM));
+    }
+
     private static void image(EngineApi engine, String tag, List<String> command) {
         if (!engine.hasImage("redis:" + tag)) {
             engine.importImage("redis", tag, archive(tag, PROGRAM, CLIENT), command, 6379);
@@ -54,6 +61,11 @@ public final class MachineImages {
     }
 
     private static ByteString archive(String tag, String... programs) {
+        return archive(tag, List.of(), programs);
+    }
+
+    /** @param links further names of the first program, in {@code /bin} */
+    private static ByteString archive(String tag, List<String> links, String... programs) {
         try (TestFolder folder = TestFolder.create()) {
             Path root = folder.folder("root");
             for (String program : programs) {
@@ -61,6 +73,9 @@ public final class MachineImages {
                 for (Path library : libraries(program)) {
                     copy(library, root);
                 }
+            }
+            for (String link : links) {
+                Files.createSymbolicLink(root.resolve("bin").resolve(link), Path.of(programs[0]));
             }
             // Makes the images differ, as those of two versions do.
             Files.writeString(root.resolve("tag"), tag);

@@ -25,7 +25,7 @@ public final class EngineHosts {
     }
 
     /** Makes them. */
-    public AgentRuntime runtime() {
+    public AgentRuntime runtime(DockerEngine.Trait... traits) {
         assumeTrue(DockerEngine.isRequired() || DockerEngine.missing().isEmpty(),
                 () -> DockerEngine.missing().orElse(""));
         NamespaceNetwork made = NamespaceNetwork.create();
@@ -33,7 +33,7 @@ public final class EngineHosts {
         made.endsWith(() -> engines.values().forEach(DockerEngine::close));
         Map<String, Path> sockets = new LinkedHashMap<>();
         for (String agent : agents) {
-            DockerEngine engine = DockerEngine.start(made.host(agent));
+            DockerEngine engine = DockerEngine.start(made.host(agent), traits);
             engines.put(agent, engine);
             sockets.put(agent, engine.socket());
         }

@@ -1,0 +1,32 @@
+package dev.mure.it.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.TestFolder;
+import java.io.IOException;
+import java.util.UUID;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** docs/tutorial.md, by a reader who has nothing but {@code mure} and {@code curl}. */
+@Tag("long")
+class PagesInALabIT {
+
+    @Test
+    void theTutorialWorksAsTypedAndLeavesNothing() throws IOException {
+        // The one thing that is not as it stands: other tests share this machine's ports.
+        Page tutorial = new Page(Page.of("tutorial.md").text().replace("8080", Integer.toString(FreePorts.next())));
+        try (TestFolder home = TestFolder.create()) {
+            MureCli reader = MureCli.withoutCluster(home).with("MURE_LAB", "it-" + UUID.randomUUID());
+            try {
+                Terminal.type(reader, tutorial.without("With Docker").steps());
+
+                assertThat(reader.run("lab", "status").exitCode()).as("there is no such lab").isEqualTo(3);
+            } finally {
+                reader.run("lab", "stop");
+            }
+        }
+    }
+}

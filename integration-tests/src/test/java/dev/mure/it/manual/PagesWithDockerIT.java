@@ -1,0 +1,66 @@
+package dev.mure.it.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.docker.DockerEngine;
+import dev.mure.it.docker.MachineImages;
+import dev.mure.it.traffic.EngineHosts;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** docs/tutorial.md and docs/recipes.md on one machine with Docker, as {@code mure swarm init} leaves it. */
+@Order(1)
+@Tag("long")
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has a host of its own")
+class PagesWithDockerIT {
+
+    private static final String NODE = "m1";
+    private static final EngineHosts HOSTS = new EngineHosts(NODE);
+
+    @RegisterExtension
+    static final SharedCluster SHARED =
+            SharedCluster.of(new ClusterShape(1, 0, true), PagesWithDockerIT::engine, HOSTS::network);
+
+    private final MureCli reader = SHARED.get().cli().behind(HOSTS.network().host(NODE).launcher())
+            .with("DOCKER_HOST", "unix://" + HOSTS.engine(NODE).socket());
+
+    private static AgentRuntime engine() {
+        assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
+        AgentRuntime runtime = HOSTS.runtime(DockerEngine.Trait.DEFAULT_BRIDGE);
+        MachineImages.makeThoseOfTheManual(HOSTS.engine(NODE).api());
+        HOSTS.shareMounts(NODE);
+        return runtime;
+    }
+
+    @Test
+    void theTutorialWorksAsTyped() throws IOException {
+        typeAndFindNothingLeft(Page.of("tutorial.md").without("lab").steps());
+    }
+
+    @Test
+    void theRecipesWorkInTheirOrder() throws IOException {
+        typeAndFindNothingLeft(Stream.of(Page.of("tutorial.md").only("With Docker"), Page.of("recipes.md"))
+                .flatMap(page -> page.steps().stream()).toList());
+    }
+
+    private void typeAndFindNothingLeft(List<Step> steps) throws IOException {
+        Terminal.type(reader, steps);
+
+        await("nothing is left").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
+                reader.type("for kind in service secret network volume; do mure $kind ls -q || exit; done").succeeded())
+                .isEmpty());
+    }
+}

@@ -1,0 +1,5 @@
+/** Pages of the manual, typed as they stand. */
+@NullMarked
+package dev.mure.it.manual;
+
+import org.jspecify.annotations.NullMarked;

@@ -115,6 +115,13 @@
                   <linkName>/usr/bin/mure</linkName>
                   <linkTarget>../lib/mure/bin/mure</linkTarget>
                 </data>
+                <data>
+                  <!-- Small systems leave out what is in there, and 'mure help' needs it. -->
+                  <type>link</type>
+                  <symlink>true</symlink>
+                  <linkName>/usr/share/doc/mure</linkName>
+                  <linkTarget>../../lib/mure/docs</linkTarget>
+                </data>
               </dataSet>
             </configuration>
           </execution>
@@ -224,9 +231,16 @@
                   <file>${root}/usr/lib/sysusers.d/mure.conf</file>
                 </entry>
                 <entry>
-                  <name>/usr/share/man/man1/mure.1</name>
+                  <name>/usr/share/man/man1</name>
                   <ruleset>modes</ruleset>
-                  <file>${root}/usr/share/man/man1/mure.1</file>
+                  <collect>
+                    <from>${root}/usr/share/man/man1</from>
+                    <directories>false</directories>
+                  </collect>
+                </entry>
+                <entry>
+                  <name>/usr/share/doc/mure</name>
+                  <linkTo>../../lib/mure/docs</linkTo>
                 </entry>
                 <entry>
                   <name>/usr/share/bash-completion/completions/mure</name>

@@ -62,7 +62,12 @@
     <printed what="bash" file="bash-completion/completions/mure" />
     <printed what="fish" file="fish/vendor_completions.d/mure.fish" />
     <printed what="zsh" file="zsh/vendor-completions/_mure" />
-    <printed what="man" file="man/man1/mure.1" />
+    <exec executable="${home}/bin/mure" failonerror="true">
+      <arg line="reference --man" />
+      <arg value="${root}/usr/share/man/man1" />
+    </exec>
+
+    <mkdir dir="${root}/usr/share/doc" />
 
     <copy todir="${root}/usr/lib/systemd/system">
       <fileset dir="${basedir}/src/main/systemd" />

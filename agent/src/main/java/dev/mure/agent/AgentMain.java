@@ -23,10 +23,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.CommandLine;
 
-/**
- * `mure agent`. Exit codes: 0 after SIGTERM or SIGINT, 1 when it can't run, 125 for wrong usage; with the last two, one line
- * on standard error says why. Containers go on in every case.
- */
+/** `mure agent`. Containers go on however it ends. */
 public final class AgentMain {
 
     static final int FAILED = 1;
@@ -55,6 +52,11 @@ public final class AgentMain {
     private static void logOneWay() {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
+    }
+
+    /** Its flags and exit codes. The command line client makes completion and manual of them. */
+    public static CommandLine commandLine() {
+        return new CommandLine(new AgentOptions(Map.of()));
     }
 
     /** Runs until the end and answers with the exit code. */

@@ -40,8 +40,12 @@ import picocli.CommandLine.Spec;
 /** The command line of `mure agent`. */
 @Command(name = "mure agent", mixinStandardHelpOptions = true, sortOptions = false,
         usageHelpAutoWidth = true, description = "Runs the containers of this node for the cluster that it joins.",
+        exitCodeListHeading = "%nExit codes:%n", exitCodeList = {
+            "0:It was stopped, or has left the swarm.", AgentMain.FAILED + ":It can't run. Its last line says why.",
+            "70:A part of it failed by itself. Starting it again may help.",
+            AgentMain.WRONG_USAGE + ":The command line is wrong."},
         footer = {
-            "", "Without --data-dir: $MURE_DATA_DIR, else /var/lib/mure for root and ~/.local/share/mure for others.",
+            "",
             "A node that joins needs a token: get one on a manager with 'mure swarm join-token worker'. An agent on a manager's"
                     + " data folder needs none."})
 final class AgentOptions {
@@ -58,7 +62,8 @@ final class AgentOptions {
     private static final String TCP = "tcp://";
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-            description = "Where the node keeps what it knows. A manager and an agent with the same folder are one node.")
+            description = "Where the node keeps what it knows. A manager and an agent with the same folder are one node."
+                    + " Default: $MURE_DATA_DIR, else /var/lib/mure for root, else ~/.local/share/mure")
     private @Nullable Path dataDir;
 
     @Option(names = "--state-dir", paramLabel = "DIR",

@@ -15,6 +15,8 @@ import dev.mure.cli.command.file.FileCommands;
 import dev.mure.cli.command.file.Noun;
 import dev.mure.cli.command.importing.Import;
 import dev.mure.cli.command.lab.LabCommands;
+import dev.mure.cli.command.manual.Help;
+import dev.mure.cli.command.manual.Reference;
 import dev.mure.cli.command.network.NetworkCommands;
 import dev.mure.cli.command.node.NodeCommands;
 import dev.mure.cli.command.rollout.RolloutCommands;
@@ -25,10 +27,12 @@ import dev.mure.cli.command.version.Version;
 import dev.mure.cli.command.volume.VolumeCommands;
 import dev.mure.cli.process.Environment;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.Installation;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
@@ -80,7 +84,8 @@ final class CommandTree {
         usage.description("Mure runs containers on a cluster of machines and rolls them from one version to the next.");
         usage.customSynopsis("[--host ADDRESS | --context NAME] COMMAND");
         usage.footer("",
-                "See 'mure COMMAND --help' for more on a command. When something does not run, 'mure explain' says why.");
+                "See 'mure COMMAND --help' for more on a command. When something does not run, 'mure explain' says why.",
+                "See 'mure help topics' for the manual, and 'mure help on-call' in an emergency.");
         root = CommandLineSettings.apply(new CommandLine(spec));
     }
 
@@ -116,7 +121,7 @@ final class CommandTree {
             } else if (single != null) {
                 add(tree.root, noun, single.spec());
             } else {
-                add(tree.root, noun, foreign(noun));
+                tree.addOther(noun, Installation.ofThisProcess());
             }
         }
         CommandLineSettings.finish(tree.root, NAME);
@@ -159,6 +164,8 @@ final class CommandTree {
             case "explain" -> new Explain();
             case "events" -> new Events();
             case "version" -> new Version();
+            case "help" -> new Help(NOUNS, CommandTree::run, Installation.ofThisProcess());
+            case "reference" -> new Reference(CommandTree::complete);
             default -> null;
         };
     }
@@ -167,18 +174,14 @@ final class CommandTree {
         return new Mure(environment).run(arguments);
     }
 
-    /** Whether the launcher starts another main class for this name. */
-    static boolean isForeign(String name) {
-        return name.equals("manager") || name.equals("agent");
-    }
-
-    /** The place of such a name in help and completion, and that of {@code help} itself. */
-    private static CommandSpec foreign(String name) {
-        return FlagSpecs.command("[OPTIONS]", switch (name) {
-            case "manager" -> "Run a manager: keeps the cluster's state, schedules and updates.";
-            case "agent" -> "Run an agent: starts and stops the tasks of this machine.";
-            default -> "Print this help, or that of a command.";
-        }).build();
+    /** @param installation where its flags are read; without one it is only listed */
+    private void addOther(String name, Optional<Installation> installation) {
+        OtherProgram program = Objects.requireNonNull(OtherProgram.named(name), name);
+        if (installation.isPresent()) {
+            root.addSubcommand(name, program.whole(installation.get()));
+        } else {
+            add(root, name, program.outline());
+        }
     }
 
     private void add(String noun, CommandGroup group, String verbName) {
@@ -211,7 +214,7 @@ final class CommandTree {
             } else if (single != null) {
                 add(root, noun, single.spec());
             } else {
-                add(root, noun, foreign(noun));
+                addOther(noun, Optional.empty());
             }
         }
     }
@@ -244,7 +247,7 @@ final class CommandTree {
             line.setAllowOptionsAsOptionParameters(true);
             line.setAllowSubcommandsAsOptionParameters(true);
             line.setUsageHelpWidth(HELP_WIDTH);
-            line.setColorScheme(Help.defaultColorScheme(Help.Ansi.OFF));
+            line.setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
             line.setHelpFactory(HelpText::new);
             return line;
         }

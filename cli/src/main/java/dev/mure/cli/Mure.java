@@ -67,12 +67,6 @@ public final class Mure {
     }
 
     private ExitCode run(List<String> arguments) {
-        if (!arguments.isEmpty() && arguments.getFirst().equals("help")) {
-            // `mure help service create` is `mure service create --help`.
-            List<String> withHelp = new ArrayList<>(arguments.subList(1, arguments.size()));
-            withHelp.add("--help");
-            return run(List.copyOf(withHelp));
-        }
         if (arguments.size() > 2 && arguments.subList(0, 2).equals(List.of("lab", "--json"))
                 && !arguments.get(2).startsWith("-")) {
             // Every verb has that flag, and programs like to say it once for all of them.
@@ -83,7 +77,8 @@ public final class Mure {
         CommandTree tree = CommandTree.forArguments(arguments);
         CommandSpec place = tree.root().getCommandSpec();
         try {
-            if (!arguments.isEmpty() && CommandTree.isForeign(arguments.getFirst()) && !arguments.contains("--help")) {
+            if (!arguments.isEmpty() && OtherProgram.named(arguments.getFirst()) != null
+                    && !arguments.contains("--help")) {
                 throw new WrongUsage(
                         "'" + arguments.getFirst() + "' is another program: start it with the launcher bin/mure");
             }

@@ -5,6 +5,7 @@ import dev.mure.features.MureVersion;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.life.start.CannotStartException;
 import dev.mure.manager.life.start.WrongUsageException;
+import dev.mure.manager.replication.raft.DeathReason;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.mends.ExceptionsOnly;
 import dev.mure.node.FatalErrors;
@@ -12,15 +13,14 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/**
- * Entry point of {@code mure manager}. Exit codes: 0 after a planned stop, 1 if it could not start, 125 for wrong usage, and those
- * of {@link dev.mure.manager.replication.raft.DeathReason} if it can't go on.
- */
+/** Entry point of {@code mure manager}. */
 public final class ManagerMain {
 
     private static final int WRONG_USAGE = 125;
@@ -45,12 +45,30 @@ public final class ManagerMain {
         SLF4JBridgeHandler.install();
     }
 
-    static int execute(String... args) {
+    /** Its flags, commands and exit codes. The command line client makes completion and manual of them. */
+    public static CommandLine commandLine() {
         CommandLine command = new CommandLine(new ManagerCommand());
         command.addSubcommand(new RecoverCommand(System.out));
         command.addSubcommand(new RestoreCommand(System.out, PassphrasePrompt.ON_TERMINAL, InstantSource.system()));
         Stream.concat(Stream.of(command), command.getSubcommands().values().stream())
                 .forEach(line -> line.getCommandSpec().version("Mure " + MureVersion.OWN));
+        command.getCommandSpec().usageMessage().exitCodeListHeading("%nExit codes:%n").exitCodeList(exitCodes());
+        return command;
+    }
+
+    private static Map<String, String> exitCodes() {
+        Map<String, String> codes = new LinkedHashMap<>();
+        codes.put("0", "It was stopped, or has left the swarm.");
+        codes.put("1", "It could not start. Its last line says why.");
+        for (DeathReason.Kind kind : DeathReason.Kind.values()) {
+            codes.put(Integer.toString(kind.exitCode()), kind.meaning());
+        }
+        codes.put(Integer.toString(WRONG_USAGE), "The command line is wrong.");
+        return codes;
+    }
+
+    static int execute(String... args) {
+        CommandLine command = commandLine();
         command.setParameterExceptionHandler((exception, parsed) -> wrongUsage(exception));
         command.setExecutionExceptionHandler((exception, line, parsed) -> failure(exception));
         return command.execute(args);

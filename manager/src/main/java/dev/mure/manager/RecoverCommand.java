@@ -44,7 +44,8 @@ final class RecoverCommand implements Callable<Integer> {
 
     private final PrintStream out;
 
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "Data folder of the manager.")
+    @Option(names = "--data-dir", paramLabel = "DIR",
+            description = "Data folder of the manager (default: as for 'mure manager').")
     private Optional<Path> dataDir = Optional.empty();
 
     @Option(names = "--advertise", paramLabel = "HOST",

@@ -58,7 +58,7 @@ final class RestoreCommand implements Callable<Integer> {
     private boolean check;
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-            description = "Data folder of the manager; must be empty, or not there yet.")
+            description = "Data folder of the manager; must be empty, or not there yet (default: as for 'mure manager').")
     private Optional<Path> dataDir = Optional.empty();
 
     @Option(names = "--advertise", paramLabel = "HOST",

@@ -21,7 +21,9 @@ public final class Formats {
      * @param quiet what the second one does
      */
     public static FlagSpecs declareForTables(FlagSpecs specs, String quiet) {
-        return specs.value("--format", "FORMAT", "'table', 'table TEMPLATE', 'json' or a template such as '{{.ID}}'.")
+        return specs
+                .value("--format", "FORMAT",
+                        "'table', 'table TEMPLATE', 'json' or a template such as '{{.ID}}'. Default: table.")
                 .flag("-q", "--quiet", quiet);
     }
 

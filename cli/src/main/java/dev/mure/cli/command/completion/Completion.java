@@ -4,8 +4,8 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.manual.ManualPage;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.features.MureVersion;
 import java.util.function.Supplier;
 import picocli.AutoComplete;
 import picocli.CommandLine;
@@ -37,7 +37,7 @@ public final class Completion implements Command {
         switch (shell) {
             case "bash" -> invocation.out().append(AutoComplete.bash("mure", commands));
             case "fish" -> invocation.out().append(FishScript.of("mure", commands));
-            case "man" -> invocation.out().append(ManualPage.of("mure", MureVersion.OWN, commands));
+            case "man" -> invocation.out().append(ManualPage.ofAll(commands));
             case "zsh" -> invocation.out().append(ZshScript.of("mure", commands));
             default -> throw Flags.invalid("the shell", shell, "bash, zsh, fish or man");
         }

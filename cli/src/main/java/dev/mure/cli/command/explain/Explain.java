@@ -26,7 +26,7 @@ public final class Explain implements Command {
                 "Say why something does not run, and what to do next.", "",
                 "Without an argument: everything in the cluster that is not as wanted. A task is named by its id or as web.2.")
                 .value("--format", "FORMAT", "'json' or a template such as '{{.Name}} {{.Cause}}'.")
-                .footer("", "All causes are listed in docs/troubleshooting.md.")
+                .footer("", "'mure help troubleshooting' lists all causes.")
                 .build();
     }
 

@@ -39,7 +39,7 @@ final class SpecFlags {
 
     static FlagSpecs declare(FlagSpecs specs) {
         FOREIGN.forEach(flag -> flag.declare(specs));
-        specs.value("--replicas", "COUNT", "Number of tasks; of a job how often it is to get done.")
+        specs.value("--replicas", "COUNT", "Number of tasks; of a job how often it is to get done. Default 1.")
                 .value("--max-concurrent", "COUNT", "Tasks of a job that run at a time; 0 = all (default).")
                 .group(UPDATES)
                 .value("--max-unavailable", "N|P%",

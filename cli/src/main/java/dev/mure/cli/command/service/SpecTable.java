@@ -76,8 +76,8 @@ final class SpecTable {
                     "Memory that is set aside for a task on its node; 0 = none (default).",
                     "task.resources.reservations.memory_bytes", SpecTable::memoryBytes),
             FieldFlag.of("--endpoint-mode", "MODE",
-                    "What the service's name leads to in its networks: vip, one address for all tasks (default), or dnsrr,"
-                            + " the address of each task.",
+                    "What the service's name leads to in its networks: vip, one address for all tasks, or dnsrr,"
+                            + " the address of each task. Default vip.",
                     "endpoint.mode"));
 
     /** Of {@code create}; {@code update} has {@code --…-add} and {@code --…-rm} for each. */

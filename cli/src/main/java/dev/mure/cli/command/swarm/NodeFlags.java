@@ -17,8 +17,7 @@ final class NodeFlags {
                                 + " address, or the one from which it reaches the manager that it joins.")
                 .value("--name", "NAME", "Name of the node. Default: the host name.")
                 .value("--runtime", "docker|process",
-                        "What runs the tasks: a Docker Engine (default), or plain processes without"
-                                + " isolation.");
+                        "What runs the tasks: a Docker Engine, or plain processes without isolation. Default: docker.");
     }
 
     static List<String> manager(Flags flags) {

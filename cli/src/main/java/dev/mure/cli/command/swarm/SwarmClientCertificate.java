@@ -47,7 +47,8 @@ final class SwarmClientCertificate implements Command {
                         "Prints key, certificate and the cluster's CA as one file, for 'mure context create --cert'. Whoever has"
                                 + " it may do what its role says, until it expires or is revoked: keep it like a password."),
                 "With --list print only ids, with --renew only errors.")
-                .value("--role", "ROLE", "admin (everything) or read-only (look at everything but secrets; default).")
+                .value("--role", "ROLE",
+                        "admin (everything) or read-only (look at everything but secrets). Default: read-only.")
                 .value("--valid", "DURATION", "How long it is good, 1h to 9600h (default 720h).")
                 .flag("--renewable", "For a program: who has it may renew it, until it is revoked.")
                 .value("-o", "--output", "FILE", "Write to a new file that only you may read, and not to the screen.")

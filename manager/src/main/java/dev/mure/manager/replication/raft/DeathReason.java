@@ -10,25 +10,25 @@ public record DeathReason(Kind kind, String message) {
 
     /** What happened, with the exit code of the process. */
     public enum Kind {
-        /** Ratis closed its server without being asked. A restart may help. */
-        CLOSED(70),
-        /** The log could not be written: disk full or broken. */
-        LOG_FAILED(71),
-        /** The log or a snapshot holds what this build does not know. Only a newer build helps. */
-        UNSUPPORTED(72),
-        /** The members removed this one. */
-        REMOVED(73),
-        /** Entries are committed and none was applied for a long time. */
-        STUCK(74),
-        /** Memory ran out, or the program is broken, while an entry was applied. */
-        APPLY_FAILED(75),
-        /** The log or a snapshot is encrypted with a key that this member does not have, or is not what was encrypted. */
-        UNREADABLE(76);
+        CLOSED(70, "A part of it failed by itself. Starting it again may help."),
+        LOG_FAILED(71, "Its log could not be written: the disk is full or broken."),
+        UNSUPPORTED(72, "The log or a snapshot holds what this version does not know. Only a newer one helps."),
+        REMOVED(73, "The other managers removed this one."),
+        STUCK(74, "Entries are committed, and it has applied none for a long time."),
+        APPLY_FAILED(75, "Memory ran out, or the program is broken, while an entry was applied."),
+        UNREADABLE(76, "The log or a snapshot was altered, or is encrypted with a key that it does not have.");
 
         private final int exitCode;
+        private final String meaning;
 
-        Kind(int exitCode) {
+        Kind(int exitCode, String meaning) {
             this.exitCode = exitCode;
+            this.meaning = meaning;
+        }
+
+        /** As help and the manual say it. */
+        public String meaning() {
+            return meaning;
         }
 
         public int exitCode() {

@@ -1,0 +1,79 @@
+package dev.mure.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.lab.CliResult;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.TestFolder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The manual of a distribution, which alone has the command lines of all three programs. */
+class ReferenceIT {
+
+    private static final Path REFERENCE = Path.of("../docs/reference");
+
+    private final TestFolder home = TestFolder.create();
+    private final MureCli mure = MureCli.withoutCluster(home);
+
+    @AfterEach
+    void clear() {
+        home.close();
+    }
+
+    @Test
+    void referenceIsWhatTheCommandsSay() throws IOException {
+        Path made = home.folder("reference");
+        mure.run("reference", made.toString()).succeeded();
+
+        String cure = "docs/reference is out of date. This writes it anew: ./mure reference docs/reference";
+        for (String page : names(made)) {
+            assertThat(REFERENCE.resolve(page)).as(cure).hasSameTextualContentAs(made.resolve(page));
+        }
+        assertThat(names(REFERENCE)).as("delete the pages of commands that are gone").isEqualTo(names(made));
+        assertThat(made.resolve("manager.md")).content().contains("| `--election-timeout MILLIS` | 150 |",
+                "## mure manager restore", "--wait-for-agents");
+        assertThat(made.resolve("exit-codes.md")).content().contains("| `11` |", "| `71` |", "## mure agent");
+    }
+
+    @Test
+    void manPagesAndCompletionKnowManagerAndAgent() {
+        Path man = home.folder("man");
+        mure.run("reference", "--man", man.toString()).succeeded();
+
+        assertThat(man.resolve("mure-manager.1")).content().contains("force\\-new\\-cluster", ".SH EXIT STATUS");
+        assertThat(man.resolve("mure.1")).content().contains("image\\-cleanup", "MURE_HOST", "7371/tcp");
+        for (String shell : List.of("bash", "zsh", "fish")) {
+            assertThat(mure.run("completion", shell).succeeded()).contains("election-timeout", "bare-engine");
+        }
+    }
+
+    @Test
+    void helpPrintsPagesAndCommands() {
+        assertThat(mure.run("help", "on-call").succeeded()).startsWith("ON CALL\n")
+                .contains("sudo -u mure mure manager recover --data-dir /var/lib/mure --force-new-cluster\n");
+        assertThat(mure.run("help", "topics").succeeded()).containsPattern("\n  exit-codes +Exit codes\n");
+        assertThat(mure.run("help", "manager", "recover").succeeded()).contains("--force-new-cluster");
+
+        CliResult unknown = mure.run("help", "oncall");
+        assertThat(unknown.exitCode()).isEqualTo(125);
+        assertThat(unknown.err()).contains("did you mean 'on-call'?", "the topics are ", " security, ").hasLineCount(1);
+    }
+
+    @Test
+    void noCommandHidesAPage() throws IOException {
+        assertThat(names(REFERENCE.resolve(".."))).doesNotContainAnyElementsOf(
+                names(REFERENCE).stream().filter(page -> !page.equals("README.md")).toList());
+    }
+
+    private static List<String> names(Path folder) throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.map(file -> file.getFileName().toString()).sorted().toList();
+        }
+    }
+}

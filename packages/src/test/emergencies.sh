@@ -1,0 +1,242 @@
+# shellcheck shell=bash disable=SC2016,SC2034 # scripts are for the machines' shells; words in capitals are for the page
+# A function for each section of docs/on-call.md: it causes the emergency and types the steps. Each finds three managers with a task of the
+# service web on each, and leaves them so.
+
+online='3 of 3 managers online'
+whole='web .* 3/3'
+stop_all='systemctl stop mure-agent.socket mure-agent mure-manager'
+
+# replace_manager NODE MANAGER: a machine that is cut off comes back as a new manager.
+replace_manager() {
+    local section=a-manager-is-gone-for-good NODE=n$1 ADDRESS=10.77.0.$2 TOKEN
+    do_step 1 "$2"
+    TOKEN=$(do_step 2 "$2")
+    do_step 3 "$1"
+    reconnect "$1"
+    do_step 4 "$1"
+}
+
+first_look() {
+    do_step 1 2
+}
+
+nothing_answers() {
+    # Until systemd gives up.
+    for node in 1 2 3; do
+        on "$node" "$stop_all"
+    done
+    on 1 'mkdir -p /run/mure-first; echo MURE_JAVA_HOME=/nowhere >/run/mure-first/manager.env; systemctl start --no-block mure-manager'
+    await 1 'systemctl is-active mure-manager' '^failed'
+    on 1 'rm -r /run/mure-first'
+    await 1 'mure node ls' 'cannot reach a manager'
+    see_step 2 1 'Active: failed'
+    for node in 1 2 3; do do_step 3 "$node"; done
+    see_step 4 1 "$online" '^Leader: +n'
+    await_health 1
+}
+
+a_machine_is_dead() {
+    local NODE=n3 token
+    step 'a manager loses power, and comes back'
+    pull_plug 3
+    see_step 1 1 'n3 +Down' 'n3.*down since'
+    see_step 5 1 "$whole"
+    boot 3
+    await_health 1
+
+    step 'a worker does not'
+    on 1 'mure node demote n3'
+    cut_off 3
+    see_step 1 1 'n3 +Down'
+    do_step 3 1
+    see_step 5 1 "$whole"
+
+    token=$(on 1 'mure swarm join-token -q manager')
+    section=a-manager-is-gone-for-good do_step 3 3
+    reconnect 3
+    on 3 "mure swarm join --token $token 10.77.0.1"
+    await_health 1
+}
+
+# The one that made the cluster, and that the others joined by.
+a_manager_is_gone_for_good() {
+    cut_off 1
+    await 2 'mure swarm status' 'n1 .*Unreachable'
+    replace_manager 1 2
+    see_step 5 1 "$online"
+    await_health 1
+    await 1 "echo tasks: \$($tasks | wc -l); echo of the old node: \$(ls /var/lib/mure-old.*/node)" 'tasks: 1$' '/node$'
+}
+
+a_manager_does_not_start() {
+    local NODE=n1 ADDRESS=10.77.0.2 before
+    before=$(on 1 "$tasks")
+    # The first node has no --join.
+    on 1 'echo MURE_MANAGER_ARGS= >/etc/mure/manager.env
+        systemctl stop mure-manager
+        for log in /var/lib/mure/raft/*/current/log_*; do printf "not what was written" | dd of="$log" bs=1 seek=100 conv=notrunc status=none; done
+        systemctl start --no-block mure-manager'
+    see_step 1 1 'mure manager: .*damaged'
+    do_step 2 2
+    do_step 3 1
+    do_step 4 1
+    do_step 5 2
+    see_step 6 1 "$online"
+    await_health 1
+    still_run 1 "$before"
+}
+
+a_manager_is_locked() {
+    local key
+    on 1 'mure swarm update --autolock=true' >/dev/null
+    await 3 'ls /var/lib/mure' '!data-keys.kek' >/dev/null
+    on 3 'systemctl restart mure-manager'
+    await 3 'mure node ls' 'Swarm is encrypted and needs to be unlocked'
+    key=$(do_step 1 1)
+    input=$key do_step 2 3
+    see_step 3 3 "$online"
+    on 1 'mure swarm update --autolock=false'
+    await_health 3
+}
+
+most_managers_are_gone() {
+    local before
+    before=$(on 2 "$tasks")
+    cut_off 1
+    cut_off 3
+    await 2 'mure service ls' '2 of 3 managers are unreachable'
+    see_step 1 2 '1 of 3 managers online' "$whole"
+    do_step 4 2 | grep 'Last entry'
+    do_step 5 2
+    replace_manager 1 2
+    replace_manager 3 2
+    see_step 7 2 "$online" "$whole"
+    still_run 2 "$before"
+    await_health 2
+}
+
+# n1 is the only manager, n3 a worker, and n2 a new machine with another address than n1 had.
+all_managers_are_gone() {
+    local ADDRESS=10.77.0.2 BACKUP=/shared/backup.mure PASSPHRASE_FILE=/shared/passphrase before
+    on 1 'mure node demote n2 n3'
+    on 2 'mure swarm leave'
+    await 1 'mure node rm n2; mure node ls' 'n3 +Ready' '!n2 +(Ready|Down)' >/dev/null
+    section=a-manager-is-gone-for-good do_step 3 2
+    await 1 'mure service ls' "$whole"
+    on 1 "echo 'correct horse' >$PASSPHRASE_FILE; mure swarm backup --force --passphrase-file $PASSPHRASE_FILE $BACKUP"
+    before=$(on 3 "$tasks")
+    cut_off 1
+
+    cp -p "$work"/shared1/{backup.mure,passphrase} "$work/shared2/"
+    do_step 2 2 | grep 'The backup is whole'
+    do_step 3 2
+    do_step 4 3
+    replace_manager 1 2
+    see_step 7 2 'n1 +Ready' 'n2 .*Ready' 'n3 +Ready' '!Down' "$whole"
+    still_run 3 "$before"
+    on 2 'mure node promote n3'
+    await_health 2
+}
+
+a_node_takes_no_tasks() {
+    local NODE=n3 runtime='sed -i "s/--runtime [a-z]*/--runtime $runtime/" /etc/mure/agent.env; systemctl restart mure-agent'
+    on 1 'mure node update --quiet --availability drain --wait n3'
+    on 3 "touch /run/with-engine; systemctl start docker; runtime=docker; $runtime"
+    on 1 'mure node update --availability active n3'
+    on 3 'systemctl stop docker.socket docker'
+    see_step 1 1 'the container engine is in trouble'
+    see_step 2 3 '^wrong +engine'
+    do_step 3 3
+    see_step 4 1 'n3 +Ready +Active' '!trouble'
+    on 3 "rm /run/with-engine; runtime=process; $runtime; systemctl stop docker.socket docker containerd"
+    await_health 1
+}
+
+a_port_answers_on_one_node_only() {
+    local SERVICE=hello PORT=8080 ADDRESS=10.77.0.1
+    image hello 1 '["/usr/bin/perl", "-MIO::Socket::INET", "-e", "$door = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}, ReuseAddr => 1); while ($client = $door->accept) { 1 while <$client> =~ /\\S/; print $client qq(HTTP/1.0 200 OK\\r\\n\\r\\nHello\\n); close $client }"]'
+    on 1 'nft "table ip wall { chain in { type filter hook input priority 0; tcp dport 7373 drop; }; }"
+        mure service create --quiet --name hello --update-monitor 1s --constraint node.hostname==n1 --publish 8080:80 hello:1'
+    see_step 4 3 '^Hello'
+    ADDRESS=10.77.0.2 see_step 4 3 'curl: \('
+    see_step 1 1 '8080'
+    see_step 2 2 '^active' '^wrong .*10.77.0.1:7373'
+    on 1 'nft delete table ip wall'
+    see_step 2 2 '^ok .*10.77.0.1:7373'
+    for ADDRESS in 10.77.0.{1,2,3}; do see_step 4 3 '^Hello'; done
+    on 1 'mure service rm hello'
+}
+
+# The data folder gets a small disk of its own.
+disk_full() {
+    on 3 "$stop_all"'
+        cp -a /var/lib/mure /root/data
+        mount -t tmpfs -o "size=100m,mode=0700,uid=$(id -u mure),gid=$(id -g mure)" small /var/lib/mure
+        cp -a /root/data/. /var/lib/mure; rm -r /root/data
+        systemctl start mure-manager mure-agent docker
+        systemctl stop mure-manager
+        mkdir /var/lib/mure/raft-left-1
+        cat /dev/zero >/var/lib/mure/raft-left-1/log || true
+        systemctl start --no-block mure-manager'
+    await 3 'journalctl -u mure-manager -n 10 --no-pager' 'only 0 MiB are free'
+    see_step 1 3 '100% /var/lib/mure$'
+    do_step 2 3
+    do_step 3 3
+    see_step 4 3 "$online" '!n3.*since'
+    on 3 "$stop_all docker.socket docker containerd"'
+        cp -a /var/lib/mure /root/data
+        umount /var/lib/mure
+        rm -r /var/lib/mure; mv /root/data /var/lib/mure
+        systemctl start mure-manager mure-agent'
+    await_health 3
+}
+
+a_node_missed_a_new_root_certificate() {
+    local ADDRESS=10.77.0.1 ROLE TOKEN id
+    id=$(on 3 'cat /var/lib/mure/node')
+    for ROLE in manager worker; do
+        [ $ROLE = manager ] || on 1 'mure node demote n3'
+        await 1 'mure node inspect n3 --format "{{.Spec.Role}}"' "^$ROLE"
+        [ $ROLE = manager ] || await 3 'ls /var/lib/mure' standby >/dev/null
+        on 3 "$stop_all"
+        await 1 'mure node ls' 'n3 +Down'
+        on 1 'mure swarm ca --rotate --wait-for-down 1s' | tail -n 3
+        on 3 'systemctl start --no-block mure-manager mure-agent'
+        await 3 'journalctl -u mure-manager -u mure-agent --since -20s --no-pager | grep -m 1 "of a root"' 'of a root that replaced its old one'
+        TOKEN=$(do_step 1 1)
+        do_step 2 3
+        do_step 3 3
+        see_step 4 1 'n3 +Ready' '!Unreachable'
+    done
+    on 1 'mure node promote n3'
+    await_health 3
+    [ "$(on 3 'cat /var/lib/mure/node')" = "$id" ] || fail 'n3 is another node now'
+}
+
+a_service_has_too_few_tasks() {
+    local SERVICE=web
+    image web bad '["/bin/sh", "-c", "echo no database; exit 1"]'
+    await 1 'mure service update --quiet --image web:bad web' paused
+    see_step 1 1 'non-zero exit' 'web\.[0-9].*\| no database'
+    do_step 2 1
+    see_step 3 1 "$whole"
+    await_health 1
+}
+
+# All machines are off for a hundred days. Their clocks stay ahead, as far as Mure's programs can tell.
+certificates_are_over() {
+    local NAME=ann certificate='cksum /var/lib/mure/certificates/node.pem' before=()
+    for node in 1 2 3; do
+        before[node]=$(on "$node" "$stop_all; $certificate")
+        on "$node" 'for file in /etc/mure/*.env; do
+            printf "%s\n" LD_PRELOAD=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME=+100d FAKETIME_DONT_FAKE_MONOTONIC=1 \
+                FAKETIME_FORCE_MONOTONIC_FIX=0 >>"$file"
+        done'
+    done
+    do_step 1 1
+    for node in 3 1 2; do do_step 2 "$node"; done
+    for node in 1 2 3; do await "$node" "$certificate" "!${before[node]}" >/dev/null; done
+    await_health 1
+    do_step 3 1
+    see_step 4 1 'n1 .*Ready' 'n2 +Ready' 'n3 +Ready'
+}

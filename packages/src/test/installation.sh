@@ -1,0 +1,172 @@
+# shellcheck shell=bash disable=SC2016 # scripts are for the machines' shells
+# From the package to a cluster and back. Each part finds three managers with the service web, and leaves them so.
+
+# The processes of the tasks of web on a machine, which may have none. Not grep itself.
+tasks='grep -sl "10000[0]" /proc/[0-9]*/cmdline || true'
+
+install_machines() {
+    step 'three machines'
+    make_machines
+    for node in 1 2 3; do
+        cp "$deb" "$work/shared$node/mure.deb"
+        cp "$older" "$work/shared$node/older.deb"
+        on "$node" 'dpkg -i /shared/older.deb'
+    done
+}
+
+# After a part has failed.
+clear_machines() {
+    for node in 1 2 3; do
+        ! is_up "$node" || pull_plug "$node"
+        rm -rf "$work/root$node"/{etc/mure,var/lib/mure/*,var/lib/mure-*,etc/systemd/system/*.wants/mure-*} "$work/shared$node/script"
+        boot "$node"
+        on "$node" '[ -e /usr/bin/mure ] || dpkg -i /shared/mure.deb'
+    done
+}
+
+# image NAME TAG ENTRYPOINT: on all machines.
+image() {
+    for node in 1 2 3; do
+        local folder=$work/root$node/var/lib/mure-agent/images/$1/$2
+        mkdir -p "$folder"
+        echo "{\"Entrypoint\": $3}" >"$folder/image.json"
+    done
+}
+
+make_cluster() {
+    step 'the first node'
+    local began=$SECONDS worker manager
+    on 1 'mure swarm init --runtime process'
+    for tag in 1 2; do image web $tag '["/bin/sleep", "100000"]'; done
+    on 1 'mure service create --quiet --name web --update-monitor 1s web:1'
+    echo "From the installed package to the first service: $((SECONDS - began)) s"
+
+    step 'a worker and a manager join, and the worker is promoted'
+    worker=$(on 1 'mure swarm join-token -q worker')
+    manager=$(on 1 'mure swarm join-token -q manager')
+    on 2 "mure swarm join --runtime process --token $worker 10.77.0.1" | grep 'as a worker'
+    on 3 "mure swarm join --runtime process --token $manager 10.77.0.1" | grep 'as a manager'
+    on 1 'mure node promote n2'
+    await_health 2
+}
+
+# As a machine sees it. Then each node has one task of web.
+await_health() {
+    await "$1" 'mure swarm status; echo $(mure node ls --format "{{.Status}}")' '3 of 3 managers online' '^Ready Ready Ready$' >/dev/null
+    local spread='echo $(mure service ps web --filter desired-state=running --format "{{.Node}}" | sort)'
+    [ "$(on "$1" "$spread")" = 'n1 n2 n3' ] || on "$1" 'mure service scale web=0; mure service scale web=3' >/dev/null
+    await "$1" "$spread; mure service ls" '^n1 n2 n3$' 'web .* 3/3' >/dev/null
+}
+
+# still_run NODE TASKS: what `tasks` said earlier.
+still_run() {
+    [ -n "$2" ] && on "$1" "ls ${2//$'\n'/ }" >/dev/null || fail "n$1 does not run the tasks that it had: $2"
+}
+
+rpm() {
+    local there=$work/root-rpm before
+    files() { find "$there" ! -type d ! -path '*/.rpmdb/*' ! -path '*/etc/*' | sort; }
+    cp -a "$base" "$there"
+    before=$(files)
+    # Debian's rpm knows nothing of what is installed there.
+    command rpm --root "$there" --nodeps --install "$rpm"
+    grep '^mure:' "$there/etc/passwd"
+    "$there/usr/bin/mure" --version
+    ls "$there/usr/share/man/man1/mure-manager.1" "$there/usr/share/doc/mure/on-call.md"
+    command rpm --root "$there" --erase mure
+    [ "$before" = "$(files)" ] || fail 'the .rpm left something behind'
+    rm -r "$there"
+}
+
+manual() {
+    [ "$older" = "$deb" ] || return 0
+    on 1 'mure help on-call | grep "^MOST MANAGERS ARE GONE"
+        mure help topics
+        grep -l "election" /usr/share/man/man1/mure-manager.1 /usr/share/doc/mure/reference/manager.md /usr/share/bash-completion/completions/mure |
+            wc -l | grep -x 3'
+}
+
+tutorial() {
+    on 1 'mure service inspect --pretty web
+        mure service update --image web:2 web
+        mure node update --availability drain --wait n2
+        mure service ps web
+        mure node update --availability active n2
+        mure service create --name hello --update-monitor 1s web:1
+        mure service rm hello
+        mure service ls'
+    await_health 1
+}
+
+# Machine by machine, and tasks are left alone.
+upgrade() {
+    local programs='systemctl show --property=MainPID mure-manager mure-agent' before=() old
+    for node in 2 3 1; do
+        before[node]=$(on "$node" "$tasks")
+        old=$(on "$node" "$programs")
+        on "$node" 'dpkg -i /shared/mure.deb'
+        await_health "$node"
+        [ "$old" != "$(on "$node" "$programs")" ] || fail "n$node still runs the old programs"
+    done
+    on 1 'mure service scale web=4' # by now each agent has said what it runs
+    for node in 1 2 3; do still_run "$node" "${before[node]}"; done
+    on 1 'mure service scale web=3'
+    await_health 1
+}
+
+restarts() {
+    step 'a connection goes on while its agent is restarted'
+    image loud 1 '["/usr/bin/perl", "-MIO::Socket::INET", "-e", "$door = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}, ReuseAddr => 1); while ($client = $door->accept) { next if fork; print $client uc while <$client>; exit }"]'
+    on 1 'mure service create --quiet --name loud --update-monitor 1s --constraint node.hostname==n1 --publish 8080:80 loud:1
+bash -e <<"TALK"
+say() { echo "$1" >&3; read -r -t 20 said <&3; [ "$said" = "$2" ]; }
+exec 3<>/dev/tcp/127.0.0.1/8080
+say before BEFORE
+systemctl restart mure-agent
+say after AFTER
+TALK
+mure service rm loud'
+
+    step "Docker's client goes on while the agent is restarted"
+    local docker='docker --host unix:///run/mure/docker.sock'
+    on 1 "$docker service ls | grep web
+        systemctl restart mure-agent &
+        for i in \$(seq 20); do $docker service ls --quiet >/dev/null; done
+        wait \$!
+        systemctl restart mure-manager
+        [ -S /run/mure/docker.sock ]"
+    await 1 "$docker service ls" ' web '
+
+    step 'root runs commands and a manager by hand on the folder of the service'
+    on 3 'systemctl stop mure-manager
+        mure manager recover --data-dir /var/lib/mure || true # the others may lead
+        mure manager --data-dir /var/lib/mure >/dev/null 2>&1 &
+        for i in $(seq 100); do [ -S /var/lib/mure/mure.sock ] && break; sleep 0.3; done
+        kill -9 $!; wait $! || true
+        systemctl start mure-manager'
+    await_health 3
+}
+
+reboot() {
+    on 3 'systemctl reboot' 1 || true # nobody may be left to answer
+    await_down 3 60 || fail 'n3 takes more than a minute to shut down'
+    boot 3
+    await_health 3
+    await 3 'docker --host unix:///run/mure/docker.sock service ls' ' web '
+}
+
+# A node leaves, and the package goes.
+removal() {
+    on 2 'mure node demote n2; mure swarm leave'
+    await 2 'systemctl is-enabled mure-manager mure-agent; systemctl is-active mure-manager mure-agent mure-agent.socket' '!^(enabled|active)'
+    on 2 'dpkg --purge mure'
+    await 2 'grep -l "dev[.]mure" /proc/[0-9]*/cmdline; ls -d /usr/lib/mure /usr/share/doc/mure /etc/mure 2>/dev/null' '!/'
+    await 1 'mure node ls; mure service ls' 'n2 +Down' 'web .* 3/3'
+
+    step 'the package goes from a node that has not left'
+    local before
+    before=$(on 3 "$tasks")
+    on 3 'dpkg --remove mure'
+    await 3 'grep -l "dev[.]mure" /proc/[0-9]*/cmdline; systemctl is-active mure-agent.socket' '!^(/|active)'
+    still_run 3 "$before"
+}

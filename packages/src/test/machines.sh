@@ -1,0 +1,160 @@
+# shellcheck shell=bash
+# The machines n1 to n3, at 10.77.0.1 to 3: containers of systemd-nspawn in a network of their own. They get their orders through a folder, so
+# also while they are cut off.
+
+base=$PWD/target/debian
+work=$(mktemp -d /tmp/mure-check.XXXXXX)
+net=mure-check-$$
+
+step() { printf '\n== %s (%s s)\n' "$1" "$SECONDS"; }
+
+fail() {
+    echo "check: $1" >&2
+    exit 1
+}
+
+# on NODE SCRIPT [SECONDS]: runs a script as root, prints what it wrote, and ends as it did.
+on() {
+    local shared=$work/shared$1 deadline=$((SECONDS + ${3:-150}))
+    rm -f "$shared/code"
+    printf '%s\n' "$2" >"$shared/script.new"
+    mv "$shared/script.new" "$shared/script"
+    until [ -e "$shared/code" ] || [ $SECONDS -ge $deadline ]; do sleep 0.1; done
+    cat "$shared/output"
+    return "$(cat "$shared/code" 2>/dev/null || echo 124)"
+}
+
+# await NODE SCRIPT PATTERN...: runs it until what it writes has all of these, however it ends. A pattern behind a ! must be missing.
+await() {
+    local node=$1 script=$2 deadline=$((SECONDS + 60)) said pattern
+    shift 2
+    while :; do
+        said=$(on "$node" "set +e; $script") || true
+        for pattern; do
+            case $pattern in
+                !*) grep -Eq -- "${pattern#!}" <<<"$said" || continue ;;
+                *) grep -Eq -- "$pattern" <<<"$said" && continue ;;
+            esac
+            [ $SECONDS -lt $deadline ] || fail "n$node: waited in vain for '$pattern' of: $script"$'\n'"$said"
+            sleep 1
+            continue 2
+        done
+        printf '%s\n' "$said"
+        return
+    done
+}
+
+# To the others that is a machine without power.
+cut_off() { on "$1" 'ip link set host0 down'; }
+reconnect() { on "$1" 'ip link set host0 up'; }
+
+make_base() {
+    local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,libfaketime,docker.io units=$base/etc/systemd/system
+    if [ "$(cat "$base/complete" 2>/dev/null)" != $packages ]; then
+        step 'a small Debian'
+        rm -rf "$base"
+        debootstrap --variant=minbase --include=$packages bookworm "$base" >/dev/null
+        echo $packages >"$base/complete"
+    fi
+    cat >"$units/orders.service" <<'UNIT'
+[Service]
+ExecStart=/usr/local/bin/orders
+WorkingDirectory=/root
+KillMode=process
+[Install]
+WantedBy=multi-user.target
+UNIT
+    cat >"$base/usr/local/bin/orders" <<'ORDERS'
+#!/bin/sh
+ip link set lo up
+ip address add "$(cat /shared/address)" dev host0
+ip link set host0 up
+while :; do
+    if [ -e /shared/script ]; then
+        mv /shared/script /shared/running
+        timeout --foreground 140 sh -e /shared/running >/shared/output 2>&1
+        echo $? >/shared/code.new
+        mv /shared/code.new /shared/code
+    fi
+    sleep 0.1
+done
+ORDERS
+    chmod +x "$base/usr/local/bin/orders"
+    ln -sf ../orders.service "$units/multi-user.target.wants/orders.service"
+
+    # An engine answers in such a machine, but runs no container. So tasks are plain processes, whatever a command of the manual has asked for,
+    # and the engine runs only where a part starts it.
+    mkdir -p "$units/mure-agent.service.d" "$base/etc/docker"
+    cat >"$units/mure-agent.service.d/processes.conf" <<'UNIT'
+[Service]
+ExecStartPre=sh -c "[ -e /run/with-engine ] || sed -i 's/--runtime docker/--runtime process/' /etc/mure/agent.env"
+UNIT
+    echo '{"storage-driver": "vfs", "iptables": false, "ip-forward": false, "bridge": "none"}' >"$base/etc/docker/daemon.json"
+    rm -f "$units"/*.wants/{docker,containerd}.*
+}
+
+boot() {
+    # shellcheck disable=SC2016 # for the inner shell
+    # Not `ip netns exec`, which hides the control groups.
+    nsenter --net="/run/netns/$net" sh -c '
+        for kind in systemd unified; do
+            [ -d /sys/fs/cgroup/$kind ] || continue
+            mkdir -p "/sys/fs/cgroup/$kind/$2"
+            echo $$ >"/sys/fs/cgroup/$kind/$2/cgroup.procs"
+        done
+        exec systemd-nspawn --boot -D "$1/root$3" --register=no --keep-unit --network-bridge=mesh --link-journal=no \
+            --resolv-conf=off --console=pipe --bind="$1/shared$3:/shared"' boot "$work" "$net-$1" "$1" \
+        >>"$work/console$1" 2>&1 </dev/null &
+    echo $! >"$work/pid$1"
+    on "$1" 'systemctl is-system-running --wait || true'
+}
+
+is_up() { grep -qs nspawn "/proc/$(cat "$work/pid$1")/cmdline"; }
+
+await_down() {
+    local deadline=$((SECONDS + $2))
+    while is_up "$1"; do
+        [ $SECONDS -lt $deadline ] || return 1
+        sleep 0.2
+    done
+}
+
+# The first process of a machine takes all others along.
+pull_plug() {
+    local pid
+    pid=$(cat "$work/pid$1")
+    # shellcheck disable=SC2046 # a list
+    kill -9 $(cat "/proc/$pid/task/$pid/children")
+    await_down "$1" 30
+}
+
+make_machines() {
+    ip netns add "$net"
+    ip netns exec "$net" ip link add mesh type bridge
+    ip netns exec "$net" ip link set mesh up
+    for node in 1 2 3; do
+        cp -a "$base" "$work/root$node"
+        echo "n$node" >"$work/root$node/etc/hostname"
+        echo "127.0.0.1 localhost n$node" >"$work/root$node/etc/hosts"
+        mkdir "$work/shared$node"
+        echo "10.77.0.$node/24" >"$work/shared$node/address"
+        boot "$node"
+    done
+}
+
+keep_journals() {
+    mkdir -p "$1"
+    for node in 1 2 3; do
+        cp "$work/console$node" "$1/"
+        ! is_up "$node" || on "$node" 'journalctl --no-pager --lines 1000' 20 >"$1/journal$node" || true
+    done
+}
+
+remove_machines() {
+    for node in 1 2 3; do
+        ! { [ -e "$work/pid$node" ] && is_up "$node"; } || pull_plug "$node" || true
+    done
+    ip netns delete "$net" 2>/dev/null || true
+    rm -rf "$work"
+    find /sys/fs/cgroup -depth -type d -path "*/$net-*" -exec rmdir {} + 2>/dev/null || true
+}

@@ -7,12 +7,20 @@ scrape_configs:
   - job_name: mure
     scrape_interval: 15s
     scheme: https
-    tls_config:
+    tls_config: &tls
       server_name: mure-manager
       ca_file: prometheus.pem
       cert_file: prometheus.pem
       key_file: prometheus.pem
-    static_configs:
+    static_configs: &managers
       - targets: [manager1:7372, manager2:7372, manager3:7372]
         labels:
           cluster: production
+
+  # What tasks use. Each manager tells of the whole cluster. /metrics/usage/tasks has two series for each task.
+  - job_name: mure-usage
+    scrape_interval: 1m
+    metrics_path: /metrics/usage
+    scheme: https
+    tls_config: *tls
+    static_configs: *managers

@@ -163,7 +163,7 @@ final class Agent {
             SessionClient session = new SessionClient(nodeId, nodeName,
                     () -> description(machine, engine.engine(), traffic, networks), join,
                     cluster,
-                    tasks, outbox, new NodeAnswers(runtime, streams), images, new RouteBook(traffic, networks),
+                    tasks, outbox, new NodeAnswers(runtime, streams, tasks), images, new RouteBook(traffic, networks),
                     address -> dial(secured, address), settings, new Random(),
                     standing -> follow(standing, renewal, departure), engine::trouble);
             Thread renewing = Thread.ofVirtual().name("certificate-renewal").start(() -> renewAsLongAsItRuns(renewal));

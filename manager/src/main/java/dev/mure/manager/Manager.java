@@ -21,6 +21,8 @@ import dev.mure.manager.doors.control.trust.ClientCertificates;
 import dev.mure.manager.doors.control.trust.EncryptionKeys;
 import dev.mure.manager.doors.control.trust.JoinTokens;
 import dev.mure.manager.doors.control.trust.TrustCalls;
+import dev.mure.manager.doors.control.usage.UsageCalls;
+import dev.mure.manager.doors.control.usage.UsageSurvey;
 import dev.mure.manager.doors.dispatcher.Dispatcher;
 import dev.mure.manager.doors.docker.DockerApi;
 import dev.mure.manager.doors.enrolment.EnrolmentService;
@@ -47,6 +49,7 @@ import dev.mure.manager.doors.metrics.RaftMetrics;
 import dev.mure.manager.doors.metrics.RequestMetrics;
 import dev.mure.manager.doors.metrics.SessionMetrics;
 import dev.mure.manager.doors.metrics.StateMetrics;
+import dev.mure.manager.doors.metrics.UsageMetrics;
 import dev.mure.manager.doors.peer.AskedAgents;
 import dev.mure.manager.doors.peer.LeaderReports;
 import dev.mure.manager.doors.peer.PeerService;
@@ -170,6 +173,7 @@ final class Manager {
                 new LeaderReports(leadership, leader, routes), ids, System::nanoTime);
         AskedAgents agents = new AskedAgents(nodeId, state, dispatcher, channels);
         AgentStreams streams = new AgentStreams(nodeId, state, agents, ids);
+        UsageSurvey usage = new UsageSurvey(state, agents, System::nanoTime);
         ServerServiceDefinition control = ServerInterceptors.intercept(forwarding(calls, leader, ControlMethods.of(
                 decisions, reads,
                 new ServiceCalls(decisions, reads, ids, state::nowMillis, watches, agents),
@@ -177,6 +181,7 @@ final class Manager {
                 new StackCalls(decisions, reads, ids, state::nowMillis, agents),
                 new FileCalls(ids),
                 new VolumeCalls(),
+                new UsageCalls(state, usage),
                 new NetworkCalls(ids, state),
                 new NodeCalls(decisions, new NodeViews(nodeId, raft, leader, pulse), raft, membership, departure),
                 new SwarmCalls(reads, raft, departure,
@@ -217,7 +222,10 @@ final class Manager {
                 Patience.USUAL,
                 List.of(new ConnectBridge(own, callers, Patience.USUAL),
                         new DockerDoor(own, callers, new DockerApi(random), Patience.USUAL),
-                        new HealthPage(this::obstacle), new MetricsPage(metrics)));
+                        new HealthPage(this::obstacle), new MetricsPage("/metrics", () -> metrics),
+                        new MetricsPage("/metrics/usage", () -> UsageMetrics.ofSums(usage.ofAll().sums())),
+                        new MetricsPage("/metrics/usage/tasks",
+                                () -> UsageMetrics.ofTasks(usage.ofAll().tasks().toList()))));
         measure(metrics);
     }
 

@@ -3,6 +3,13 @@ package dev.mure.manager;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.doors.http.RawHttp;
+import dev.mure.manager.doors.metrics.UsageMetrics;
+import dev.mure.v1.GetUsageResponse;
+import dev.mure.v1.NodeUsage;
+import dev.mure.v1.ServiceUsage;
+import dev.mure.v1.TaskUsage;
+import dev.mure.v1.UnmeasuredNode;
+import dev.mure.v1.Usage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +65,7 @@ class MetricsTest {
 
     @Test
     void theDocumentSaysWhatIsMeasured() throws IOException {
-        Map<String, String> told = new TreeMap<>(types(text()));
+        Map<String, String> told = new TreeMap<>(types(text() + usage()));
         told.keySet().removeIf(name -> !name.startsWith("mure_"));
         Map<String, String> written = documented();
         assertThat(written).containsAllEntriesOf(told);
@@ -81,7 +88,7 @@ class MetricsTest {
 
         assertThat(selectors).isNotEmpty();
         Awaitility.await().atMost(SOON).untilAsserted(() -> {
-            String told = text();
+            String told = text() + usage();
             for (MatchResult selector : selectors) {
                 assertThat(told).containsPattern("\n" + selector.group(1) + "[{ ]");
                 for (MatchResult label : OWN_LABEL.matcher(selector.group()).results().toList()) {
@@ -102,7 +109,7 @@ class MetricsTest {
 
     @Test
     void everyMetricHasAHelpText() throws IOException {
-        String text = text();
+        String text = text() + usage();
         assertThat(keys(HELP, text)).containsExactlyInAnyOrderElementsOf(types(text).keySet());
     }
 
@@ -132,6 +139,26 @@ class MetricsTest {
     }
 
     @Test
+    void whatTasksUseIsInBytesCoresAndSecondsAndNamesakesAreOneSeries() throws IOException {
+        assertThat(usage().lines().filter(line -> !line.startsWith("#"))).containsExactlyInAnyOrder(
+                "mure_service_memory_bytes{service=\"web\"} 2000.0",
+                "mure_service_cpu_cores{service=\"web\"} 0.5",
+                "mure_node_memory_bytes{node=\"w1\"} 1000.0",
+                "mure_node_cpu_cores{node=\"w1\"} 0.25",
+                "mure_node_unmeasured_tasks{node=\"w2\"} 3.0",
+                "mure_task_memory_bytes{node=\"w1\",service=\"web\",task=\"web.1\",task_id=\"t1\"} 1000.0",
+                "mure_task_cpu_seconds_total{node=\"w1\",service=\"web\",task=\"web.1\",task_id=\"t1\"} 1.5");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/metrics/usage", "/metrics/usage/tasks"})
+    void withoutTasksNothingIsUsed(String path) throws IOException {
+        RawHttp.Whole answer = manager.get(path);
+        assertThat(answer.status()).isEqualTo(200);
+        assertThat(answer.text()).isEmpty();
+    }
+
+    @Test
     void speaksOpenMetricsToWhoAsksForIt() throws IOException {
         RawHttp.Whole answer = manager.get("/metrics", "Accept: application/openmetrics-text; version=1.0.0");
         assertThat(answer.headers().get("content-type")).startsWith("application/openmetrics-text");
@@ -143,6 +170,21 @@ class MetricsTest {
         assertThat(answer.status()).isEqualTo(200);
         assertThat(answer.headers().get("content-type")).startsWith("text/plain");
         return answer.text();
+    }
+
+    /** This manager has no nodes. */
+    private static String usage() throws IOException {
+        Usage some = Usage.newBuilder().setMemoryBytes(1_000).setNanoCpus(250_000_000).setTasks(1).build();
+        ServiceUsage.Builder web = ServiceUsage.newBuilder().setServiceName("web").setUsage(some);
+        return UsageMetrics.ofSums(GetUsageResponse.newBuilder()
+                .addServices(web.setServiceId("removed"))
+                .addServices(web.setServiceId("its successor"))
+                .addNodes(NodeUsage.newBuilder().setNodeName("w1").setUsage(some))
+                .addUnmeasured(UnmeasuredNode.newBuilder().setNodeName("w2").setTasks(3))
+                .build()).page(null).text()
+                + UsageMetrics.ofTasks(List.of(TaskUsage.newBuilder().setServiceName("web").setTaskName("web.1")
+                        .setTaskId("t1").setNodeName("w1").setUsage(some).setCpuNanos(1_500_000_000).build()))
+                        .page(null).text();
     }
 
     private static double value(String series) throws IOException {

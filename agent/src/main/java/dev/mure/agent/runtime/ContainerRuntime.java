@@ -128,6 +128,9 @@ public interface ContainerRuntime extends AutoCloseable {
     /** The last lines that the container wrote, oldest first; at most {@code lines}. */
     List<String> logs(ContainerRef container, int lines) throws RuntimeFailure, InterruptedException;
 
+    /** What those of the containers use that run, as far as that is found out within the limit. */
+    Readings measure(List<ContainerRef> containers, Duration limit) throws InterruptedException;
+
     /** What people may do with its containers. */
     TaskAccess access();
 

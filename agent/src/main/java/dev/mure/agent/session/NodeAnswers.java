@@ -4,6 +4,7 @@ import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.runtime.RuntimeFailure;
 import dev.mure.agent.streams.TaskStreams;
+import dev.mure.agent.task.HeldTasks;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.FailureKind;
@@ -18,24 +19,28 @@ public final class NodeAnswers {
 
     private final ContainerRuntime runtime;
     private final TaskStreams streams;
+    private final TaskMeter meter;
 
-    public NodeAnswers(ContainerRuntime runtime, TaskStreams streams) {
+    public NodeAnswers(ContainerRuntime runtime, TaskStreams streams, HeldTasks tasks) {
         this.runtime = runtime;
         this.streams = streams;
+        this.meter = new TaskMeter(runtime, tasks::running);
     }
 
     /** Finds out what is asked; that may take as long as somebody waits for it. */
     AgentAnswer answer(AgentQuestion question) throws InterruptedException {
         AgentAnswer.Builder answer = AgentAnswer.newBuilder().setId(question.getId());
-        Duration patience =
-                Duration.ofSeconds(question.getPatience().getSeconds(), question.getPatience().getNanos());
+        // So that the reason gets there before who asks gives up.
+        Duration limit = Duration.ofSeconds(question.getPatience().getSeconds(), question.getPatience().getNanos())
+                .dividedBy(10).multipliedBy(9);
         try {
             return switch (question.getKindCase()) {
-                case LOOK_UP_IMAGE -> answer.setImageFound(lookUp(question.getLookUpImage(), patience)).build();
+                case LOOK_UP_IMAGE -> answer.setImageFound(lookUp(question.getLookUpImage(), limit)).build();
                 case OPEN_STREAM -> {
                     streams.open(question.getOpenStream());
                     yield answer.setStreamOpened(StreamOpened.getDefaultInstance()).build();
                 }
+                case MEASURE_TASKS -> answer.setTasksMeasured(meter.measure(limit)).build();
                 case KIND_NOT_SET -> answer.setError("this agent is older than the question").build();
             };
         } catch (RuntimeFailure e) {
@@ -47,12 +52,11 @@ public final class NodeAnswers {
         }
     }
 
-    private ImageFound lookUp(LookUpImage wanted, Duration patience) throws RuntimeFailure, InterruptedException {
+    private ImageFound lookUp(LookUpImage wanted, Duration limit) throws RuntimeFailure, InterruptedException {
         return ImageFound.newBuilder()
                 .setDigest(runtime.lookUpImage(wanted.getImage(),
                         wanted.hasLogin() ? Optional.of(RegistryLogins.of(wanted.getLogin())) : Optional.empty(),
-                        // So that the reason gets there before who asks gives up.
-                        patience.dividedBy(10).multipliedBy(9))
+                        limit)
                         .orElse(""))
                 .build();
     }

@@ -152,6 +152,11 @@ public final class HeldTasks implements AutoCloseable {
         return Optional.ofNullable(tasks.get(taskId)).flatMap(task -> task.serving(protocol, port));
     }
 
+    /** The containers that run. Does not block. */
+    public List<ContainerRef> running() {
+        return tasks.values().stream().map(KnownTask::running).flatMap(Optional::stream).toList();
+    }
+
     /** The tasks of this node that have addresses in networks, those included that only start. Does not block. */
     public List<Assignment> inNetworks() {
         return tasks.values().stream()

@@ -457,6 +457,16 @@ final class KnownTask {
         }
     }
 
+    /** Its container, while that runs. */
+    Optional<ContainerRef> running() {
+        lock.lock();
+        try {
+            return made.filter(_ -> container instanceof ContainerState.Running).map(HeldContainer::container);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     static boolean isUdp(PortConfig.Protocol protocol) {
         return protocol == PortConfig.Protocol.UDP;
     }

@@ -221,6 +221,11 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
+    public Readings measure(List<ContainerRef> running, Duration limit) {
+        return new Readings(Map.of(), "these containers use nothing");
+    }
+
+    @Override
     public synchronized Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
             throws RuntimeFailure {
         calls.add("look up " + image);

@@ -17,6 +17,8 @@ import dev.mure.v1.TerminalSize;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -39,6 +41,37 @@ public abstract class TaskAccessContract extends RuntimeTests {
         assertThat(texts(lines)).containsExactly("one\n", "two\n", "three");
         assertThat(lines).allSatisfy(line -> assertThat(line.getNumber()).isPositive());
         assertThat(lines).extracting(line -> LogCursor.instant(line.getAt())).isSorted();
+    }
+
+    /** The work is done by a child, and the memory is held by another. */
+    @Test
+    void whatAllProcessesOfATaskUseIsMeasured() throws Exception {
+        ContainerRef idle = start("echo ready; exec sleep 1000");
+        ContainerRef busy = start("(x=0123456789abcdef; for i in 1 2 3 4 5 6 7 8 9 10; do x=$x$x; x=$x$x; done;"
+                + " echo ready; sleep 1000; echo ${#x}) & (while :; do :; done) & wait");
+        awaitOutput(idle, "ready");
+        awaitOutput(busy, "ready");
+        Readings.Reading first = Objects.requireNonNull(runtime.measure(List.of(busy), SOON).found().get(busy));
+
+        await().atMost(SOON).untilAsserted(() -> {
+            Readings now = runtime.measure(List.of(idle, busy), SOON);
+            assertThat(now.trouble()).isEmpty();
+            assertThat(now.found()).hasEntrySatisfying(busy, reading -> {
+                assertThat(reading.memoryBytes()).isBetween(16L << 20, 256L << 20);
+                assertThat(reading.at()).isGreaterThan(first.at());
+                assertThat(reading.cpuTime().minus(first.cpuTime()))
+                        .isBetween(Duration.ofMillis(100), reading.at().minus(first.at()).multipliedBy(2));
+            }).hasEntrySatisfying(idle, reading -> assertThat(reading.memoryBytes()).isBetween(1L, 15L << 20));
+        });
+    }
+
+    @Test
+    void whatDoesNotRunIsLeftOutOfMeasuresWithoutAWord() throws Exception {
+        ContainerRef removed = ended("exit 0");
+        runtime.remove(removed);
+
+        assertThat(runtime.measure(List.of(prepare("exit 0").container(), ended("exit 0"), removed), SOON))
+                .isEqualTo(new Readings(Map.of(), ""));
     }
 
     @Test

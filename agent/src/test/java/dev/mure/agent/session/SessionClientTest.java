@@ -343,7 +343,8 @@ class SessionClientTest {
             table = new HeldTasks("node", runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
             SessionClient client = new SessionClient("node", "worker",
                     () -> description, List.of(join), file, table, outbox,
-                    new NodeAnswers(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dial)),
+                    new NodeAnswers(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dial),
+                            table),
                     cleanup, new RouteBook(taken -> routes.apply(taken)), dial,
                     settings,
                     new Random(1), _ -> {}, () -> "");

@@ -18,8 +18,13 @@ public record Figures(Map<String, Double> values) {
 
     /** Asks for them. */
     public static Figures of(ManagerNode manager) throws IOException {
+        return of(manager, "/metrics");
+    }
+
+    /** Those of another page. */
+    public static Figures of(ManagerNode manager, String path) throws IOException {
         Map<String, Double> values = new TreeMap<>();
-        manager.door().exchange("GET", "/metrics", HttpBody.NONE, LIMIT).text().lines()
+        manager.door().exchange("GET", path, HttpBody.NONE, LIMIT).text().lines()
                 .filter(line -> !line.startsWith("#"))
                 .forEach(line -> {
                     int space = line.lastIndexOf(' ');

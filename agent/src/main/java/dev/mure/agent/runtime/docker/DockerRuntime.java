@@ -19,9 +19,11 @@ import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
+import dev.mure.agent.runtime.Readings;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.RuntimeFailure;
 import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.agent.runtime.docker.engine.ContainerStats;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
@@ -178,6 +180,11 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public ImageStore images() {
         return new DockerImages(engine, digests, pulled);
+    }
+
+    @Override
+    public Readings measure(List<ContainerRef> running, Duration limit) throws InterruptedException {
+        return ContainerStats.read(engine, running, limit);
     }
 
     @Override

@@ -12,6 +12,7 @@ import dev.mure.agent.runtime.HeldContainer;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
+import dev.mure.agent.runtime.Readings;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.RuntimeFailure;
 import dev.mure.agent.runtime.SpecSupport;
@@ -114,6 +115,11 @@ public final class ProcessRuntime implements ContainerRuntime {
         SpecSupport support = SpecSupport.honouring(HONOURED).without(limits.missing());
         return new RuntimeDescription("process", version,
                 memory.isPresent() ? support : support.without("container.secrets", "container.configs"), true);
+    }
+
+    @Override
+    public Readings measure(List<ContainerRef> containers, Duration limit) {
+        return ProcessUsage.read(this, containers, limit);
     }
 
     @Override

@@ -10,26 +10,36 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** {@code GET /metrics}: everything that this manager measures, as Prometheus reads it. */
+/** {@code GET /metrics} and the pages below it: figures as Prometheus reads it. */
 public final class MetricsPage extends Handler.Abstract {
 
-    private final Metrics metrics;
+    /** Finds what a page shows; that may take a while. */
+    public interface Source {
+        Metrics get() throws InterruptedException;
+    }
 
-    public MetricsPage(Metrics metrics) {
+    private final String path;
+    private final Source metrics;
+
+    public MetricsPage(String path, Source metrics) {
+        this.path = path;
         this.metrics = metrics;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        if (!PageRequest.of(request, "/metrics")) {
+        if (!PageRequest.of(request, path)) {
             return false;
         }
         try {
-            Metrics.Page page = metrics.page(request.getHeaders().get(HttpHeader.ACCEPT));
+            Metrics.Page page = metrics.get().page(request.getHeaders().get(HttpHeader.ACCEPT));
             JsonAnswer.send(response, callback, 200, page.contentType(), page.text().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             JsonAnswer.error(response, callback,
                     Status.INTERNAL.withDescription("the metrics can't be written: " + e.getMessage()));
+        } catch (InterruptedException e) {
+            JsonAnswer.error(response, callback, Status.UNAVAILABLE.withDescription("this manager is stopping"));
+            Thread.currentThread().interrupt();
         }
         return true;
     }

@@ -12,6 +12,7 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.OptionalDouble;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
@@ -70,7 +71,19 @@ public final class Metrics {
 
     /** The same, with a value per label. */
     void gauges(String name, String help, String label, Consumer<GaugeWithCallback.Callback> values) {
-        GaugeWithCallback.builder().name(name).help(help).labelNames(label).callback(values).register(registry);
+        gauges(name, help, List.of(label), values);
+    }
+
+    /** The same, with several labels. */
+    void gauges(String name, String help, List<String> labels, Consumer<GaugeWithCallback.Callback> values) {
+        GaugeWithCallback.builder().name(name).help(help).labelNames(labels.toArray(String[]::new)).callback(values)
+                .register(registry);
+    }
+
+    /** What only grows, counted elsewhere per labels; the name ends with {@code _total}. */
+    void counters(String name, String help, List<String> labels, Consumer<CounterWithCallback.Callback> values) {
+        CounterWithCallback.builder().name(name).help(help).labelNames(labels.toArray(String[]::new)).callback(values)
+                .register(registry);
     }
 
     /** What only grows while the process runs, counted elsewhere; the name ends with {@code _total}. */

@@ -22,6 +22,8 @@ import dev.mure.manager.doors.control.trust.ClientCertificates;
 import dev.mure.manager.doors.control.trust.EncryptionKeys;
 import dev.mure.manager.doors.control.trust.JoinTokens;
 import dev.mure.manager.doors.control.trust.TrustCalls;
+import dev.mure.manager.doors.control.usage.UsageCalls;
+import dev.mure.manager.doors.control.usage.UsageSurvey;
 import dev.mure.manager.doors.enrolment.EnrolmentService;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.doors.forwarding.LeaderLink;
@@ -264,6 +266,7 @@ public final class FakeManager implements AutoCloseable {
                 new ServiceCalls(decisions, reads, ids, state::nowMillis, watches, this::ask),
                 new StackCalls(decisions, reads, ids, state::nowMillis, this::ask),
                 new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state),
+                new UsageCalls(state, new UsageSurvey(state, this::ask, () -> state.nowMillis() * 1_000_000)),
                 new ImportCalls(ids, state::nowMillis),
                 new NodeCalls(decisions, new NodeViews(id, leadership, link, quorum), leadership, membership, leave),
                 new SwarmCalls(reads, leadership, leave, new DescribeSwarm(link,

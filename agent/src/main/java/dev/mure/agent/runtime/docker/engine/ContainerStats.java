@@ -1,0 +1,133 @@
+package dev.mure.agent.runtime.docker.engine;
+
+import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.Readings;
+import dev.mure.agent.runtime.Readings.Reading;
+import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.node.Deadline;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** What containers use, in the engine's own figures: those of {@code docker stats}, wherever the engine and its control groups are. */
+public final class ContainerStats {
+
+    /** Engines before 25 look once a second at all containers that are asked for: one after the other would take a second each. */
+    private static final int AT_ONCE = 256;
+    private static final int NOT_FOUND = 404;
+
+    private ContainerStats() {}
+
+    /** Those that the engine has told of within the limit. */
+    public static Readings read(EngineConnection engine, List<ContainerRef> containers, Duration limit)
+            throws InterruptedException {
+        Deadline end = Deadline.in(limit);
+        Semaphore turns = new Semaphore(AT_ONCE);
+        Map<ContainerRef, Future<Optional<Reading>>> asked = new LinkedHashMap<>();
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+        try {
+            for (ContainerRef container : containers) {
+                asked.put(container, threads.submit(() -> {
+                    turns.acquire();
+                    try {
+                        return read(engine, container);
+                    } finally {
+                        turns.release();
+                    }
+                }));
+            }
+            Map<ContainerRef, Reading> found = new HashMap<>();
+            String trouble = "";
+            for (var each : asked.entrySet()) {
+                try {
+                    each.getValue().get(end.left().toNanos(), TimeUnit.NANOSECONDS)
+                            .ifPresent(reading -> found.put(each.getKey(), reading));
+                } catch (TimeoutException e) {
+                    trouble = "its container engine did not answer in time";
+                } catch (ExecutionException e) {
+                    trouble = Objects.toString(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+                }
+            }
+            return new Readings(found, trouble);
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private static Optional<Reading> read(EngineConnection engine, ContainerRef container)
+            throws RuntimeFailure, InterruptedException {
+        try {
+            // Without one-shot the engine waits for a second look.
+            return parse(engine.stream("stats", Method.GET,
+                    "/containers/" + container.id() + "/stats?stream=false&one-shot=true",
+                    response -> new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8)));
+        } catch (Refused e) {
+            if (e.status() == NOT_FOUND) {
+                return Optional.empty();
+            }
+            throw EngineErrors.infrastructure(e);
+        }
+    }
+
+    /** Empty for a container that does not run. */
+    static Optional<Reading> parse(String json) throws RuntimeFailure {
+        if (json.isBlank()) {
+            return Optional.empty(); // It was removed while the engine looked.
+        }
+        try {
+            JsonElement stats = JsonParser.parseString(json);
+            Instant read = field(stats, "read").map(JsonElement::getAsString).map(Instant::parse).orElse(Instant.EPOCH);
+            if (!read.isAfter(Instant.EPOCH)) {
+                return Optional.empty();
+            }
+            long charged = number(stats, "memory_stats", "usage").orElseThrow(() -> new RuntimeFailure(
+                    RuntimeFailure.Kind.INFRASTRUCTURE,
+                    "its container engine has no control group for memory: see the warnings of 'docker info'"));
+            // Control groups of version 1 have both, and the second leaves out the groups below.
+            long atHand = number(stats, "memory_stats", "stats", "total_inactive_file")
+                    .or(() -> number(stats, "memory_stats", "stats", "inactive_file"))
+                    .orElse(0L);
+            return Optional.of(new Reading(atHand < charged ? charged - atHand : charged,
+                    Duration.ofNanos(number(stats, "cpu_stats", "cpu_usage", "total_usage").orElse(0L)),
+                    Duration.between(Instant.EPOCH, read)));
+        } catch (JsonParseException | DateTimeParseException | NumberFormatException e) {
+            throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+                    "the figures of its container engine can't be read", e);
+        }
+    }
+
+    private static Optional<Long> number(JsonElement stats, String... path) {
+        return field(stats, path).map(JsonElement::getAsLong).filter(number -> number >= 0);
+    }
+
+    private static Optional<JsonElement> field(JsonElement stats, String... path) {
+        JsonElement here = stats;
+        for (String name : path) {
+            if (!(here instanceof JsonObject object) || !object.has(name)) {
+                return Optional.empty();
+            }
+            here = object.get(name);
+        }
+        return Optional.of(here).filter(JsonElement::isJsonPrimitive);
+    }
+}

@@ -1,0 +1,65 @@
+package dev.mure.agent.runtime.process;
+
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.Readings;
+import dev.mure.agent.runtime.Readings.Reading;
+import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.process.ProcFiles.Counted;
+import dev.mure.node.Deadline;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What plain processes use. They have no control group, so a task is the processes of its command's session, and their offspring. */
+final class ProcessUsage {
+
+    private ProcessUsage() {}
+
+    /** Goes once through all processes of the machine. */
+    static Readings read(ProcessRuntime runtime, List<ContainerRef> containers, Duration limit) {
+        Deadline end = Deadline.in(limit);
+        Map<ContainerRef, Reading> found = new HashMap<>();
+        try {
+            List<Counted> all = ProcFiles.counted();
+            Duration at = Duration.ofNanos(System.nanoTime());
+            Map<Long, List<Counted>> bySession = all.stream().collect(Collectors.groupingBy(Counted::session));
+            Map<Long, List<Counted>> byParent = all.stream().collect(Collectors.groupingBy(Counted::parent));
+            for (ContainerRef container : containers) {
+                if (end.isOver()) {
+                    return new Readings(found, "its processes could not be read in time");
+                }
+                if (runtime.state(container) instanceof ContainerState.Running(long pid) && pid > 0
+                        && bySession.containsKey(pid)) {
+                    Set<Counted> own = withOffspring(bySession.get(pid), byParent);
+                    found.put(container,
+                            new Reading(own.stream().mapToLong(each -> ProcFiles.memoryBytes(each.pid())).sum(),
+                                    own.stream().map(Counted::cpuTime).reduce(Duration.ZERO, Duration::plus), at));
+                }
+            }
+            return new Readings(found, "");
+        } catch (RuntimeFailure | UncheckedIOException e) {
+            return new Readings(found, "its processes can't be read: " + e.getMessage());
+        }
+    }
+
+    /** Some programs, PostgreSQL for one, give each child a session of its own. */
+    private static Set<Counted> withOffspring(List<Counted> session, Map<Long, List<Counted>> byParent) {
+        Set<Counted> own = new HashSet<>();
+        Deque<Counted> next = new ArrayDeque<>(session);
+        while (!next.isEmpty()) {
+            Counted process = next.pop();
+            if (own.add(process)) {
+                next.addAll(byParent.getOrDefault(process.pid(), List.of()));
+            }
+        }
+        return own;
+    }
+}

@@ -1,0 +1,60 @@
+package dev.mure.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.Figures;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureProcess;
+import dev.mure.v1.GetUsageRequest;
+import dev.mure.v1.GetUsageResponse;
+import dev.mure.v1.TaskUsage;
+import dev.mure.v1.UnmeasuredNode;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What real processes use comes all the way from their agents, whichever manager is asked. */
+class UsageIT {
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.handedOn();
+
+    private final LocalCluster cluster = SHARED.get();
+
+    private GetUsageResponse usage() {
+        return cluster.control().control().getUsage(GetUsageRequest.newBuilder().setService("count").build());
+    }
+
+    @Test
+    void everyManagerTellsWhatTasksUseAndWhichNodeIsSilent() {
+        cluster.control().create(Specs.service("count", "counting:1", 3));
+        cluster.awaitComplete();
+
+        Commands.awaiting("all are measured").untilAsserted(() -> assertThat(usage().getTasksList())
+                .allMatch(task -> task.getUsage().getMemoryBytes() > 100_000 && task.getUsage().getNanoCpus() > 0)
+                .extracting(TaskUsage::getTaskName)
+                .containsExactly("count.1", "count.2", "count.3"));
+        for (ManagerNode manager : cluster.managers()) {
+            Commands.awaiting("the metrics of " + manager.name()).untilAsserted(() -> {
+                assertThat(Figures.of(manager, "/metrics/usage").values())
+                        .containsKeys("mure_service_memory_bytes{service=\"count\"}",
+                                "mure_service_cpu_cores{service=\"count\"}");
+                assertThat(Figures.of(manager, "/metrics/usage/tasks").values()).hasSize(6);
+            });
+        }
+
+        MureProcess silent = cluster.agent(usage().getNodes(0).getNodeName());
+        silent.pause();
+        try {
+            Commands.awaiting("the silent node is named").untilAsserted(() -> {
+                GetUsageResponse usage = usage();
+                assertThat(usage.getUnmeasuredList()).extracting(UnmeasuredNode::getNodeName)
+                        .containsExactly(silent.name());
+                assertThat(usage.getTotal().getTasks()).isPositive();
+            });
+        } finally {
+            silent.resume();
+        }
+    }
+}

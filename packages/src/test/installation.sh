@@ -87,6 +87,8 @@ manual() {
 }
 
 tutorial() {
+    # The first agent has listened on loopback until it learned its manager's address. Firewalls know of no other port.
+    await 2 'mure doctor' '^ok .*10.77.0.1:7373' '^ok .*10.77.0.3:7373'
     on 1 'mure service inspect --pretty web
         mure service update --image web:2 web
         mure node update --availability drain --wait n2

@@ -2,6 +2,7 @@ package dev.mure.agent.traffic.agents;
 
 import dev.mure.agent.traffic.connections.Connections;
 
+import dev.mure.node.Deadline;
 import dev.mure.node.NodeAddress;
 import dev.mure.node.OwnAddress;
 import io.netty.channel.Channel;
@@ -23,6 +24,9 @@ public final class DoorKeeper implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DoorKeeper.class);
 
     private static final Duration LOOK = Duration.ofSeconds(2);
+    /** A port that was closed is free only when its selector has looked again. */
+    private static final Duration RELEASE = Duration.ofSeconds(2);
+    private static final Duration SOON = Duration.ofMillis(10);
 
     private final Door door;
     private final DoorOptions said;
@@ -77,8 +81,9 @@ public final class DoorKeeper implements AutoCloseable {
                 said.advertisedHost().or(this::own).map(own -> DoorPlace.of(said, own, OwnAddress::isLoopback));
         // An address that is lost for a moment is most likely the next one too.
         if (wanted.isPresent() && (open.isEmpty() || !wanted.equals(place))) {
+            boolean wasOurs = open.isPresent() && port == wanted.get().port();
             shut();
-            open(wanted.get());
+            open(wanted.get(), Deadline.in(wasOurs ? RELEASE : Duration.ZERO));
         }
     }
 
@@ -95,10 +100,10 @@ public final class DoorKeeper implements AutoCloseable {
         return DoorPlace.choose(found, place.map(DoorPlace::advertisedHost), OwnAddress::isLoopback);
     }
 
-    private void open(DoorPlace wanted) throws InterruptedException {
+    private void open(DoorPlace wanted, Deadline released) throws InterruptedException {
         place = Optional.of(wanted);
         try {
-            Channel opened = open(wanted, wanted.port());
+            Channel opened = bind(wanted, released);
             open = Optional.of(opened);
             port = ((InetSocketAddress) opened.localAddress()).getPort();
             address = wanted.address(port);
@@ -115,14 +120,19 @@ public final class DoorKeeper implements AutoCloseable {
     }
 
     /** Several agents of one machine can't all have the usual port. */
-    private Channel open(DoorPlace wanted, int port) throws IOException, InterruptedException {
-        try {
-            return door.open(new InetSocketAddress(wanted.host(), port));
-        } catch (IOException e) {
-            if (wanted.movable() && port != 0) {
-                return open(wanted, 0);
+    private Channel bind(DoorPlace wanted, Deadline released) throws IOException, InterruptedException {
+        while (true) {
+            try {
+                return door.open(new InetSocketAddress(wanted.host(), wanted.port()));
+            } catch (IOException e) {
+                if (!released.isOver()) {
+                    Thread.sleep(SOON);
+                } else if (wanted.movable()) {
+                    return door.open(new InetSocketAddress(wanted.host(), 0));
+                } else {
+                    throw e;
+                }
             }
-            throw e;
         }
     }
 

@@ -40,7 +40,8 @@ final class FolderOwner {
      * @param except a folder in it that stays as it is
      */
     static void takeAll(Path folder, Path except) throws IOException {
-        if (Files.getOwner(folder).getName().equals(ROOT)) {
+        // Others can't give away what is root's, such as the socket of an agent beside them.
+        if (!ROOT.equals(System.getProperty("user.name")) || Files.getOwner(folder).getName().equals(ROOT)) {
             return;
         }
         Files.walkFileTree(folder, new SimpleFileVisitor<>() {

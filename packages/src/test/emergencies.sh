@@ -60,12 +60,14 @@ a_machine_is_dead() {
 
 # The one that made the cluster, and that the others joined by.
 a_manager_is_gone_for_good() {
+    local before
+    before=$(on 1 "$tasks")
     cut_off 1
     await 2 'mure swarm status' 'n1 .*Unreachable'
     replace_manager 1 2
     see_step 5 1 "$online"
     await_health 1
-    await 1 "echo tasks: \$($tasks | wc -l); echo of the old node: \$(ls /var/lib/mure-old.*/node)" 'tasks: 1$' '/node$'
+    await 1 "$tasks" "!${before//$'\n'/|}" >/dev/null
 }
 
 a_manager_does_not_start() {
@@ -76,10 +78,11 @@ a_manager_does_not_start() {
         systemctl stop mure-manager
         for log in /var/lib/mure/raft/*/current/log_*; do printf "not what was written" | dd of="$log" bs=1 seek=100 conv=notrunc status=none; done
         systemctl start --no-block mure-manager'
-    see_step 1 1 'mure manager: .*damaged'
+    see_step 1 1 'mure manager: .*damaged' | tail -n 4
     do_step 2 2
     do_step 3 1
     do_step 4 1
+    see_step 1 1 'standing by' >/dev/null
     do_step 5 2
     see_step 6 1 "$online"
     await_health 1
@@ -106,7 +109,7 @@ most_managers_are_gone() {
     cut_off 3
     await 2 'mure service ls' '2 of 3 managers are unreachable'
     see_step 1 2 '1 of 3 managers online' "$whole"
-    do_step 4 2 | grep 'Last entry'
+    do_step 4 2
     do_step 5 2
     replace_manager 1 2
     replace_manager 3 2
@@ -128,7 +131,7 @@ all_managers_are_gone() {
     cut_off 1
 
     cp -p "$work"/shared1/{backup.mure,passphrase} "$work/shared2/"
-    do_step 2 2 | grep 'The backup is whole'
+    do_step 2 2
     do_step 3 2
     do_step 4 3
     replace_manager 1 2

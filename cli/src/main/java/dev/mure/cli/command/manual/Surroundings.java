@@ -74,6 +74,8 @@ final class Surroundings {
                     new Entry("/run/mure/mure.sock",
                             "The manager of this machine. Root and the group mure may use it, and"
                                     + " so do everything. Without the packages it is mure.sock in the data folder."),
+                    new Entry("/var/lib/mure/agent.sock",
+                            "Where commands ask while no manager runs on the node, as for 'mure swarm leave' on a worker."),
                     new Entry("/run/mure/docker.sock",
                             "Docker's API: the node's engine with the swarm in it, for those who"
                                     + " may use the engine. A request starts an agent that was stopped, unless mure-agent.socket"

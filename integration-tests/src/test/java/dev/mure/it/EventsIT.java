@@ -20,6 +20,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class EventsIT {
 
     private static final Duration LIMIT = Duration.ofMinutes(1);
+    /** No other class uses this name: the cluster is handed on with the events of those before. */
+    private static final String SERVICE = "eventful";
     private static final int CHANGES = 12;
     private static final Pattern SCALED = Pattern.compile("update=([0-9]+)");
 
@@ -36,11 +38,11 @@ class EventsIT {
                 .map(manager -> "unix://" + manager.dataDir().resolve("mure.sock"))
                 .distinct()
                 .collect(Collectors.joining(","));
-        String[] wanted = {"events", "--filter", "service=told", "--since", "0s", "--format",
+        String[] wanted = {"events", "--filter", "service=" + SERVICE, "--since", "0s", "--format",
             "{{.Action}}={{index .Actor.Attributes \"replicas.new\"}} {{.Actor.Attributes.by}}"};
         RunningCli follower = mure.with("MURE_HOST", leaderFirst).start(wanted);
 
-        mure.run("service", "create", "--detach", "--name", "told", "--replicas", "0", "steered:1").succeeded();
+        mure.run("service", "create", "--detach", "--name", SERVICE, "--replicas", "0", "steered:1").succeeded();
         for (int replicas = 1; replicas <= CHANGES; replicas++) {
             if (replicas == CHANGES / 2) {
                 String before = "update=" + (replicas - 1) + " ";
@@ -48,9 +50,9 @@ class EventsIT {
                 leader.process().kill();
             }
             mure.run("service", "update", "--detach", "--constraint-add", "node.labels.none==" + replicas, "--replicas",
-                    Integer.toString(replicas), "told").succeeded();
+                    Integer.toString(replicas), SERVICE).succeeded();
         }
-        mure.run("service", "rm", "told").succeeded();
+        mure.run("service", "rm", SERVICE).succeeded();
         await().atMost(LIMIT).until(() -> follower.written().contains("remove"));
         leader.process().start();
         cluster.awaitComplete();

@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +20,11 @@ class LogOrderTest {
     @Test
     void underLoadTheOrderOfSubmissionIsTheOrderOfTheLogOnEveryMember() throws Exception {
         int count = 2_000;
-        try (TestCluster cluster = TestCluster.of(dir, 3)) {
+        // The order holds within a term, and on a busy machine so many proposals at once keep followers from answering for a second.
+        try (TestCluster cluster = new TestCluster(dir,
+                settings -> settings.withCommitTimeout(TestCluster.PATIENCE)
+                        .withElectionTimeout(Duration.ofSeconds(3), Duration.ofSeconds(6)),
+                properties -> {}).grow(3)) {
             LeaderTerm term = cluster.leader().openTerm().orElseThrow();
             List<CompletableFuture<CommitOutcome>> outcomes = new ArrayList<>();
             for (int i = 1; i <= count; i++) {

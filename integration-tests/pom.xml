@@ -31,6 +31,13 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- For fleets of simulated nodes. -->
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-agent</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java-util</artifactId>

@@ -8,6 +8,8 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} - %msg%n</pattern>
     </encoder>
   </appender>
+  <!-- Each node of a simulated fleet would say that it has lost its manager. -->
+  <logger name="dev.mure.agent.session.SessionClient" level="ERROR" />
   <root level="WARN">
     <appender-ref ref="STDERR" />
   </root>

@@ -29,6 +29,8 @@ public final class BenchMain {
                 Map.entry("cold-start", new ColdStartBenchmark()),
                 Map.entry("requests", new RequestsBenchmark()),
                 Map.entry("docker-clients", new DockerClientsBenchmark()),
+                Map.entry("fleet", new FleetBenchmark()),
+                Map.entry("rest", new RestBenchmark()),
                 Map.entry("followers", new FollowersBenchmark()),
                 Map.entry("import", new ImportBenchmark()),
                 Map.entry("ingress", new IngressBenchmark()),

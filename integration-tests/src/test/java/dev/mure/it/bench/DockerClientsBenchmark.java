@@ -3,6 +3,7 @@ package dev.mure.it.bench;
 import com.google.gson.JsonObject;
 import dev.mure.it.Options;
 import dev.mure.it.Specs;
+import dev.mure.it.cluster.ProcessorTime;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -49,10 +50,9 @@ final class DockerClientsBenchmark implements Benchmark {
             }
             Thread.sleep(WARM_UP);
             long before = requests.get();
-            Duration used = processorTime(leader);
+            ProcessorTime processor = new ProcessorTime(leader.process().pid());
             Thread.sleep(Duration.ofSeconds(seconds));
-            json.addProperty("processors",
-                    (double) processorTime(leader).minus(used).toMillis() / Duration.ofSeconds(seconds).toMillis());
+            json.addProperty("processors", processor.cores());
             json.addProperty("requests_a_second_of_each", (double) (requests.get() - before) / seconds / count);
             clients.forEach(Thread::interrupt);
         }
@@ -63,11 +63,6 @@ final class DockerClientsBenchmark implements Benchmark {
         ServiceSpec.Builder spec = Specs.service(name, "redis:3.0.6", 1).toBuilder();
         spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.labels.none==there");
         return spec.build();
-    }
-
-    private static Duration processorTime(ManagerNode manager) {
-        return ProcessHandle.of(manager.process().pid()).flatMap(process -> process.info().totalCpuDuration())
-                .orElseThrow();
     }
 
     private static void ask(ManagerNode leader, String id, AtomicLong requests) {

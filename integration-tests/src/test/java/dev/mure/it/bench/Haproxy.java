@@ -1,6 +1,7 @@
 package dev.mure.it.bench;
 
 import dev.mure.lab.FreePorts;
+import dev.mure.lab.Network;
 import dev.mure.lab.SystemCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Two haproxies on loopback that pass connections on: the first to a task beside it, and through the second one to a task over there. */
+/** Two haproxies on one host that pass connections on: the first to a task beside it, and through the second one to a task over there. */
 final class Haproxy implements AutoCloseable {
 
     private static final String DEFAULTS = """
@@ -23,19 +24,21 @@ final class Haproxy implements AutoCloseable {
               timeout server 60s
             """;
 
+    private final Network.Host host;
     private final Path folder;
     private final String trust;
     private final StringBuilder here = new StringBuilder(DEFAULTS);
     private final StringBuilder there = new StringBuilder(DEFAULTS);
     private final List<Process> processes = new ArrayList<>();
 
-    private Haproxy(Path folder, String trust) {
+    private Haproxy(Network.Host host, Path folder, String trust) {
+        this.host = host;
         this.folder = folder;
         this.trust = trust;
     }
 
     /** Passes nothing on yet. */
-    static Haproxy prepare() throws IOException {
+    static Haproxy prepare(Network.Host host) throws IOException {
         Path folder = Files.createTempDirectory("mure-haproxy");
         Path key = folder.resolve("key.pem");
         Path certificate = folder.resolve("certificate.pem");
@@ -44,7 +47,7 @@ final class Haproxy implements AutoCloseable {
                 "-days", "2", "-subj", "/CN=bench", "-keyout", key.toString(), "-out", certificate.toString()));
         Path both =
                 Files.writeString(folder.resolve("both.pem"), Files.readString(certificate) + Files.readString(key));
-        return new Haproxy(folder, "ssl crt " + both + " ca-file " + certificate + " verify required");
+        return new Haproxy(host, folder, "ssl crt " + both + " ca-file " + certificate + " verify required");
     }
 
     /** Answers with the port at which the first one passes on to a task. */
@@ -63,12 +66,12 @@ final class Haproxy implements AutoCloseable {
         return port;
     }
 
-    private static void listen(StringBuilder config, int port, String how, int next, String way) {
+    private void listen(StringBuilder config, int port, String how, int next, String way) {
         config.append("""
                 listen port%d
-                  bind 127.0.0.1:%d %s
+                  bind %s:%d %s
                   server next 127.0.0.1:%d %s
-                """.formatted(port, port, how, next, way));
+                """.formatted(port, host.address(), port, how, next, way));
     }
 
     void start() throws IOException {
@@ -78,7 +81,9 @@ final class Haproxy implements AutoCloseable {
 
     private void launch(String name, String config) throws IOException {
         Path file = Files.writeString(folder.resolve(name + ".cfg"), config);
-        processes.add(new ProcessBuilder("haproxy", "-db", "-f", file.toString())
+        List<String> command = new ArrayList<>(host.launcher());
+        command.addAll(List.of("haproxy", "-db", "-f", file.toString()));
+        processes.add(new ProcessBuilder(command)
                 .redirectError(folder.resolve(name + ".log").toFile())
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start());

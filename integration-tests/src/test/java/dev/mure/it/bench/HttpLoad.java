@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** HTTP requests to a port of loopback, sent by the program wrk as fast as they are answered. */
+/** HTTP requests to a port, sent by the program wrk as fast as they are answered. */
 final class HttpLoad {
 
     private static final Pattern NUMBER = Pattern.compile("([0-9.]+)([a-zA-Z]*)");
@@ -47,12 +47,19 @@ final class HttpLoad {
     }
 
     static double measure(Kind kind, int port, int seconds) throws IOException {
-        List<String> command = new ArrayList<>(List.of("wrk", "--threads", "1", "--connections",
+        return measure(kind, List.of(), "127.0.0.1", port, seconds);
+    }
+
+    /** @param launcher of the host that calls */
+    static double measure(Kind kind, List<String> launcher, String address, int port, int seconds)
+            throws IOException {
+        List<String> command = new ArrayList<>(launcher);
+        command.addAll(List.of("wrk", "--threads", "1", "--connections",
                 Integer.toString(kind.connections), "--duration", seconds + "s", "--latency"));
         if (!kind.kept) {
             command.addAll(List.of("--header", "Connection: close"));
         }
-        command.add("http://127.0.0.1:" + port + "/");
+        command.add("http://" + address + ":" + port + "/");
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (said.contains("Socket errors") || said.contains("Non-2xx")) {

@@ -5,12 +5,14 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import dev.mure.it.Options;
 import dev.mure.it.bench.HttpLoad.Kind;
+import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
+import dev.mure.lab.Network;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -25,7 +27,8 @@ import java.util.stream.IntStream;
 
 /**
  * What a published port does beside haproxy and a direct connection, by turns: to a task of the node that is called, and to one of another node,
- * where both go over TLS. All of it on loopback. Needs the programs haproxy, wrk and openssl.
+ * where both go over TLS. All of it on loopback, and with root also new connections from another host. Needs the programs haproxy, wrk
+ * and openssl.
  */
 final class IngressBenchmark implements Benchmark {
 
@@ -45,18 +48,50 @@ final class IngressBenchmark implements Benchmark {
     public JsonObject run(Options options) throws Exception {
         int rounds = options.number("--rounds", 3);
         int seconds = options.number("--seconds", 2);
+        JsonObject json = overLoopback(rounds, seconds);
+        if (NamespaceNetwork.isPossible()) {
+            fromAnotherHost(rounds, seconds, json);
+        }
+        return json;
+    }
+
+    private static void fromAnotherHost(int rounds, int seconds, JsonObject json) throws IOException {
+        NamespaceNetwork network = NamespaceNetwork.create();
+        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(), network);
+                Haproxy haproxy = Haproxy.prepare(network.host("a1"))) {
+            TestImages.addTo(cluster);
+            Target target = Target.ofNew("near");
+            Map<String, Integer> ports = target.ways(haproxy::toTask).getFirst();
+            ports.remove("direct");
+            haproxy.start();
+            String node = network.host("a1").address();
+            target.create(cluster.cli(), node, 1);
+            List<String> visitor = network.host("visitor").launcher();
+            Comparison comparison = new Comparison();
+            ports.forEach((way, port) -> comparison.add("single_requests_s_from_another_host_" + way,
+                    () -> HttpLoad.measure(Kind.SINGLE_REQUESTS_S, visitor, node, port, seconds)));
+            comparison.take(rounds);
+            comparison.describe(json);
+            json.addProperty("single_requests_s_from_another_host_of_haproxy",
+                    Measurements.rounded(comparison.median("single_requests_s_from_another_host_mure")
+                            / comparison.median("single_requests_s_from_another_host_haproxy")));
+        }
+    }
+
+    private static JsonObject overLoopback(int rounds, int seconds) throws IOException {
+        Network.Host here = new Network.Loopback().host("a1");
         Target near = Target.ofNew("near");
         Target far = Target.ofNew("far");
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes());
-                Haproxy haproxy = Haproxy.prepare()) {
+                Haproxy haproxy = Haproxy.prepare(here)) {
             TestImages.addTo(cluster);
             Map<Place, List<Map<String, Integer>>> ways = new EnumMap<>(Place.class);
             ways.put(Place.SAME_NODE, near.ways(haproxy::toTask));
             ways.put(Place.OTHER_NODE, far.ways(haproxy::toOther));
             haproxy.start();
             MureCli mure = cluster.cli();
-            near.create(mure, 1);
-            far.create(mure, 0);
+            near.create(mure, here.address(), 1);
+            far.create(mure, here.address(), 0);
             awaitOpen(near.published.getLast());
             awaitOpen(far.published.getLast());
             // The first agent has all published ports, and the second one gets the second task.
@@ -82,11 +117,11 @@ final class IngressBenchmark implements Benchmark {
                     List.of(FreePorts.next(), FreePorts.next()));
         }
 
-        void create(MureCli mure, int replicas) {
+        void create(MureCli mure, String address, int replicas) {
             mure.run("service", "create", "--name", name, "--replicas", Integer.toString(replicas),
                     "--env", "PORT_80=" + own.getFirst(), "--env", "PORT_81=" + own.getLast(),
-                    "--publish", "127.0.0.1:" + published.getFirst() + ":80",
-                    "--publish", "127.0.0.1:" + published.getLast() + ":81", "fast:1").succeeded();
+                    "--publish", address + ":" + published.getFirst() + ":80",
+                    "--publish", address + ":" + published.getLast() + ":81", "fast:1").succeeded();
         }
 
         /** For short and for long answers the ports to call, by what they measure. */

@@ -25,8 +25,12 @@ public record ProcessMemory(long heap, long resident) {
     public static ProcessMemory afterCollection(long pid) throws IOException, InterruptedException {
         String _ = ask(pid, "GC.run");
         String heap = ask(pid, "GC.heap_info");
-        return new ProcessMemory(sum(USED, heap),
-                sum(RESIDENT, Files.readString(Path.of("/proc", Long.toString(pid), "status"))));
+        return new ProcessMemory(sum(USED, heap), resident(pid));
+    }
+
+    /** Of any process, in kilobytes. */
+    public static long resident(long pid) throws IOException {
+        return sum(RESIDENT, Files.readString(Path.of("/proc", Long.toString(pid), "status")));
     }
 
     private static String ask(long pid, String what) throws IOException, InterruptedException {

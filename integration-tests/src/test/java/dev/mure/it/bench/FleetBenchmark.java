@@ -1,0 +1,147 @@
+package dev.mure.it.bench;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import dev.mure.it.Options;
+import dev.mure.it.Specs;
+import dev.mure.it.cluster.ProcessMemory;
+import dev.mure.it.cluster.ProcessorTime;
+import dev.mure.it.fleet.Fleet;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Share;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+
+/**
+ * Three real managers with a fleet of simulated nodes: what it costs them at rest, in a rolling update, and when the leader or machines die. One
+ * of the 200 services has 1,000 tasks; the others share the rest.
+ */
+final class FleetBenchmark implements Benchmark {
+
+    private static final int SERVICES = 200;
+    private static final int UPDATED_TASKS = 1_000;
+    private static final int PARALLELISM = 20;
+    private static final String UPDATED = "updated";
+    private static final Duration REST = Duration.ofSeconds(10);
+    private static final Duration LIMIT = Duration.ofMinutes(5);
+
+    @Override
+    public List<String> options() {
+        return List.of("--agents", "--tasks");
+    }
+
+    @Override
+    public List<String> flags() {
+        return List.of("--published");
+    }
+
+    @Override
+    public JsonObject run(Options options) throws IOException, InterruptedException {
+        int agents = options.number("--agents", 100);
+        int tasks = options.number("--tasks", 20 * agents);
+        if (agents < 10 || tasks < UPDATED_TASKS) {
+            throw new IllegalArgumentException("a fleet has at least 10 agents and " + UPDATED_TASKS + " tasks");
+        }
+        JsonObject json = new JsonObject();
+        json.addProperty("measured", "three managers with simulated nodes");
+        json.addProperty("agents", agents);
+        json.addProperty("tasks", tasks);
+        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes());
+                Fleet fleet = new Fleet(cluster)) {
+            Run run = new Run(cluster, fleet, tasks, json);
+            fleet.growTo(agents);
+            run.deploy(options.has("--published"));
+            long term = cluster.reader().cluster().getTerm();
+            run.rest();
+            run.list();
+            run.update();
+            run.killNodes("dead_node", 1);
+            run.killNodes("dead_tenth", agents / 10);
+            run.count("elections_without_a_fault", cluster.reader().cluster().getTerm() - term);
+            run.killLeader();
+        }
+        return json;
+    }
+
+    private record Run(LocalCluster cluster, Fleet fleet, int tasks, JsonObject json) {
+
+        void deploy(boolean published) {
+            ServiceSpec.Builder updated = Specs.service(UPDATED, "web:1", UPDATED_TASKS).toBuilder();
+            updated.getUpdateBuilder().setParallelism(Share.newBuilder().setCount(PARALLELISM));
+            if (published) {
+                updated.getEndpointBuilder().addPorts(IngressPort.newBuilder().setTargetPort(80));
+            }
+            time("all_started_s", () -> {
+                cluster.control().create(updated.build());
+                for (int i = 0; i < SERVICES - 1; i++) {
+                    cluster.control().create(
+                            Specs.service("service-" + i, "other:1", (tasks - UPDATED_TASKS + i) / (SERVICES - 1)));
+                }
+            }, () -> fleet.running() == tasks);
+        }
+
+        void rest() throws IOException, InterruptedException {
+            Thread.sleep(REST);
+            long leader = cluster.leader().process().pid();
+            ProcessorTime processor = new ProcessorTime(leader);
+            Thread.sleep(REST);
+            note("rest_leader_cores", processor.cores());
+            count("leader_resident_mb", ProcessMemory.resident(leader) >> 10);
+        }
+
+        void list() {
+            Measurements times = new Measurements();
+            for (int i = 0; i < 5; i++) {
+                var listing = cluster.cli().run("service", "ls");
+                listing.succeeded();
+                times.add(listing.took());
+            }
+            note("service_ls_s", times.median());
+        }
+
+        void update() {
+            ProcessorTime processor = new ProcessorTime(cluster.leader().process().pid());
+            time("update_s", () -> cluster.control().updateImage(UPDATED, "web:2"),
+                    () -> fleet.running("web:2") == UPDATED_TASKS);
+            note("update_leader_processor_s", processor.used().toMillis() / 1e3);
+        }
+
+        void killNodes(String name, int count) {
+            time(name + "_tasks_elsewhere_s", () -> fleet.kill(count), () -> fleet.running() == tasks);
+        }
+
+        /** Its heap is looked at last, since that stops it for long enough to be voted out. */
+        void killLeader() throws IOException, InterruptedException {
+            ManagerNode leader = cluster.leader();
+            long started = fleet.started();
+            time("killed_leader_all_back_s", leader::kill, fleet::isAttached);
+            Thread.sleep(REST);
+            count("killed_leader_tasks_replaced", fleet.started() - started);
+            count("leader_heap_mb", ProcessMemory.afterCollection(cluster.leader().process().pid()).heap() >> 10);
+        }
+
+        private void time(String name, Runnable cause, Callable<Boolean> done) {
+            long begun = System.nanoTime();
+            cause.run();
+            await(name).atMost(LIMIT).until(done);
+            note(name, (System.nanoTime() - begun) / 1e9);
+        }
+
+        private void note(String name, double figure) {
+            count(name, Measurements.rounded(figure));
+        }
+
+        void count(String name, Number figure) {
+            json.addProperty(name, figure);
+            BenchMain.progress(name + ": " + json.get(name));
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package dev.mure.it.fleet;
+
+import dev.mure.agent.images.ImageCleanup;
+import dev.mure.agent.routes.RouteBook;
+import dev.mure.agent.runtime.NetworkAccess;
+import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.session.NodeAnswers;
+import dev.mure.agent.session.SessionClient;
+import dev.mure.agent.session.SessionSettings;
+import dev.mure.agent.session.StatusOutbox;
+import dev.mure.agent.session.WrongClusterException;
+import dev.mure.agent.storage.ClusterFile;
+import dev.mure.agent.streams.TaskStreams;
+import dev.mure.agent.task.HeldTasks;
+import dev.mure.agent.task.SupervisionSettings;
+import dev.mure.features.FeatureLevel;
+import dev.mure.node.DataFolder;
+import dev.mure.trust.JoinToken;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.trust.grpc.JoinRequest;
+import dev.mure.trust.grpc.Joined;
+import dev.mure.trust.grpc.ManagerConnection;
+import dev.mure.v1.DispatchGrpc;
+import dev.mure.v1.NodeDescription;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** A worker with a certificate, a connection and a session of its own, which managers can't tell from a machine. */
+final class SimulatedNode implements AutoCloseable {
+
+    private static final Duration JOIN_LIMIT = Duration.ofMinutes(5);
+
+    private final String name;
+    private final IdleRuntime runtime = new IdleRuntime();
+    private final Thread thread;
+    private volatile boolean dead;
+
+    /** Joins, and serves until it is closed. */
+    SimulatedNode(String name, Path folder, JoinToken token, List<String> managers) {
+        this.name = name;
+        thread = Thread.ofVirtual().name(name).start(() -> {
+            try {
+                run(DataFolder.open(folder), token, managers);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } catch (IOException | EnrolmentRefusedException | WrongClusterException e) {
+                throw new IllegalStateException(name + " has ended", e);
+            }
+        });
+    }
+
+    private void run(DataFolder folder, JoinToken token, List<String> managers)
+            throws IOException, EnrolmentRefusedException, WrongClusterException, InterruptedException {
+        Random random = new Random();
+        String id = folder.nodeId(random);
+        Joined joined = new JoinRequest(folder, id, name, Optional.of(NodeRole.WORKER), token, managers)
+                .join(JOIN_LIMIT);
+        String clusterId = joined.credentials().identity().clusterId();
+        SslContext tls = GrpcTls.client(new NodeTls(joined.credentials()));
+        Function<String, ManagedChannel> dial = address -> dial(address, tls);
+        SessionSettings settings = SessionSettings.defaults();
+        StatusOutbox outbox = new StatusOutbox(settings.linger());
+        NodeDescription description = description();
+        try (ClusterFile cluster = ClusterFile.open(folder.resolve("agent"));
+                HeldTasks tasks =
+                        new HeldTasks(id, runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
+                TaskStreams streams = new TaskStreams(runtime, () -> new NodeScope(clusterId, id), dial);
+                ImageCleanup images = new ImageCleanup(0, runtime.images(), () -> 0)) {
+            cluster.update(record -> record.joined(clusterId).served(joined.clusterEpoch(), joined.index()));
+            new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
+                    new NodeAnswers(runtime, streams, tasks), images, new RouteBook(), dial, settings, random, _ -> {},
+                    () -> "").run();
+        }
+    }
+
+    /** With an address for other agents, which nobody calls: only such nodes are sent routes. */
+    private NodeDescription description() {
+        return NodeDescription.newBuilder()
+                .setHostname(name)
+                .setOs("linux")
+                .setArchitecture("x86_64")
+                .setNanoCpus(8_000_000_000L)
+                .setMemoryBytes(32L << 30)
+                .setRuntime(runtime.describe().runtime())
+                .setFeatureLevel(FeatureLevel.OWN)
+                .setTrafficAddress("127.0.0.1:1")
+                .build();
+    }
+
+    private ManagedChannel dial(String address, SslContext tls) {
+        while (dead && !Thread.currentThread().isInterrupted()) {
+            LockSupport.park();
+        }
+        return ManagerConnection.to(address, tls).intercept(new SilentWhenDead()).build();
+    }
+
+    private final class SilentWhenDead implements ClientInterceptor {
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            boolean session = method.getFullMethodName().equals(DispatchGrpc.getConnectMethod().getFullMethodName());
+            return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+                @Override
+                public void sendMessage(Q message) {
+                    if (!(dead && session)) {
+                        super.sendMessage(message);
+                    }
+                }
+            };
+        }
+    }
+
+    /** As at a power cut: it falls silent, and its connection is not closed. */
+    void die() {
+        dead = true;
+    }
+
+    boolean isAlive() {
+        return !dead;
+    }
+
+    long started() {
+        return runtime.started();
+    }
+
+    /** The image of each task that runs here. */
+    Stream<String> running() {
+        return dead ? Stream.empty() : runtime.running();
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+}

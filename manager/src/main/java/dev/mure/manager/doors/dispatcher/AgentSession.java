@@ -132,6 +132,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     @Override
     public void heard() {
         heardNanos.set(sessions.nanoTime());
+        wakes.release();
     }
 
     @Override
@@ -262,6 +263,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         sendManagers(state);
         sendStanding(state);
         send(assignments.complete(state, FormerNodes.over(state, neighbours)));
+        long comparedIndex = state.index();
         while (!over()) {
             boolean all = mayConcern.getAndSet(false);
             state = applied.current();
@@ -269,11 +271,15 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
                 end(Sessions.tryAnother("the session was lost or a newer one took its place"));
                 return;
             }
-            stream.take().ifPresent(this::receive);
+            Optional<AgentMessage> message = stream.take();
+            message.ifPresent(this::receive);
+            // Whatever no change has woken this session for goes out with a heartbeat; in a cluster at rest those cost no comparison.
+            all |= message.filter(AgentMessage::hasHeartbeat).isPresent() && state.index() != comparedIndex;
             if (!stream.isReady()) {
                 mayConcern.compareAndSet(false, all);
             } else {
                 if (all) {
+                    comparedIndex = state.index();
                     sendAcknowledgement();
                     sendManagers(state);
                     sendStanding(state);
@@ -397,7 +403,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private void sendManagers(ClusterState state) {
-        List<String> managers = WantedMembership.managers(state);
+        List<String> managers = sessions.managers(state);
         if (!managers.equals(managersSent)) {
             managersSent = managers;
             stream.send(ManagerMessage.newBuilder()

@@ -19,10 +19,10 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     /** What gRPC's threads tell. Must not block. */
     interface Listener {
 
-        /** Something is there to be taken, or there is room again to send. */
+        /** There is room again to send. */
         void wake();
 
-        /** The agent was heard of. */
+        /** The agent was heard of: a message is there to be taken. */
         void heard();
 
         /** The stream ended at the agent's side. */
@@ -82,7 +82,6 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     public void onNext(AgentMessage message) {
         received.set(message);
         tell().heard();
-        tell().wake();
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.mure.manager.doors.dispatcher;
 
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.KnownLeader;
+import dev.mure.manager.doors.enrolment.WantedMembership;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
@@ -12,6 +13,7 @@ import dev.mure.v1.SessionLost;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeHolder;
 import io.grpc.Status;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -27,6 +29,8 @@ import java.util.stream.Stream;
  */
 final class Sessions {
 
+    private record ManagerList(long index, List<String> addresses) {}
+
     private final String managerId;
     private final AppliedState applied;
     private final KnownLeader leadership;
@@ -40,6 +44,7 @@ final class Sessions {
     /** By node: the newest session that its agent ended. */
     private final Map<String, String> endedByAgent = new ConcurrentHashMap<>();
     private final LongAdder opened = new LongAdder();
+    private volatile ManagerList managers = new ManagerList(0, List.of());
     private volatile boolean closed;
     private Optional<String> leader = Optional.empty();
     private long leaderSeenNanos;
@@ -62,6 +67,16 @@ final class Sessions {
 
     SharedRoutes routes() {
         return routes;
+    }
+
+    /** The addresses of the managers, which take a pass over all nodes: it is made once for all sessions. */
+    List<String> managers(ClusterState state) {
+        ManagerList known = managers;
+        if (known.index() != state.index()) {
+            known = new ManagerList(state.index(), WantedMembership.managers(state));
+            managers = known;
+        }
+        return known.addresses();
     }
 
     KnownLeader leadership() {

@@ -27,6 +27,8 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Moves tasks off nodes that are drained or no longer meet their constraints: a few at a time, the new task prepared elsewhere
@@ -45,8 +47,10 @@ final class EvictionPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Draft plan = new Plan.Draft();
+        boolean draining = state.nodes().stream().anyMatch(node -> node.getAvailability() == Node.Availability.DRAIN);
+        Set<String> unsettled = unsettledByNodes(state, changed);
         for (Service service : changed.concernedServicesIn(state)) {
-            boolean possible = !changed.nodes().isEmpty() || needed(state, service);
+            boolean possible = draining || unsettled.contains(service.getId()) || isChoosy(state, service);
             if (!service.getRemoved() && service.hasReplicated() && possible) {
                 new Evictions(state, service, nowMillis, plan).go();
             }
@@ -54,14 +58,29 @@ final class EvictionPlanner implements Planner {
         return plan.build();
     }
 
-    /** Most of the time there is no reason to look at slots at all, unless a node has just been taken into use again. */
-    private static boolean needed(ClusterState state, Service service) {
-        return state.nodes().stream().anyMatch(node -> node.getAvailability() == Node.Availability.DRAIN)
-                || state.revisionsOf(service.getId())
-                        .stream()
-                        .map(Revision::getTask)
-                        .anyMatch(spec -> spec.getPlacement().getConstraintsCount() > 0
-                                || !NewFields.in(spec).equals(NewFields.NONE));
+    /**
+     * The services with a task that has to leave a changed node, or with a successor that may not be needed any more. In a large cluster nodes change
+     * all the time, and most of that is no reason to look at all slots of their services.
+     */
+    private static Set<String> unsettledByNodes(ClusterState state, Changes changed) {
+        if (changed.nodes().isEmpty()) {
+            return Set.of();
+        }
+        return changed.slotsIn(state)
+                .stream()
+                .filter(slot -> slot.wanted().stream().filter(task -> TaskFate.holds(state, task)).count() > 1
+                        || slot.wanted().stream().anyMatch(task -> Eviction.due(state, task)))
+                .map(slot -> slot.id().serviceId())
+                .collect(Collectors.toSet());
+    }
+
+    /** Whether there may be nodes that it can't run on. */
+    private static boolean isChoosy(ClusterState state, Service service) {
+        return state.revisionsOf(service.getId())
+                .stream()
+                .map(Revision::getTask)
+                .anyMatch(spec -> spec.getPlacement().getConstraintsCount() > 0
+                        || !NewFields.in(spec).equals(NewFields.NONE));
     }
 
     /** The evictions of one service. */

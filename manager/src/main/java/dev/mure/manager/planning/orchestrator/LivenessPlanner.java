@@ -46,13 +46,19 @@ final class LivenessPlanner implements Planner {
             return;
         }
         long grace = session.getEndedByAgent() ? RESTART * graceMillis(state) : graceMillis(state);
-        long deadline = Math.max(Math.max(session.getLostClockMillis(), leaderSinceMillis(state)) + grace,
+        long deadline = Math.max(Math.max(missedSinceMillis(state, session), leaderSinceMillis(state)) + grace,
                 awaitedUntilMillis(state, session));
         if (nowMillis < deadline) {
             plan.wake(TimerKey.node(node.getId()), deadline);
         } else if (node.getState() != NodeState.NODE_STATE_DOWN) {
             plan.nodeState(node.getId(), NodeState.NODE_STATE_DOWN, message(state, session, grace));
         }
+    }
+
+    /** A silence is noticed only after several heartbeats were missed. The last of those periods counts against the grace. */
+    private static long missedSinceMillis(ClusterState state, Session session) {
+        long period = state.cluster().map(cluster -> StateTime.millis(cluster.getHeartbeatPeriod())).orElse(0L);
+        return session.getLostClockMillis() - (session.getEndedByAgent() ? 0 : period);
     }
 
     private static String message(ClusterState state, Session session, long graceMillis) {

@@ -29,6 +29,15 @@ class LivenessPlannerTest {
                 .isEqualTo("agent not heard from since 2023-11-14T22:13:21Z, longer than the grace of 5s");
     }
 
+    /** Three missed heartbeats and four seconds leave its tasks one more to run elsewhere within eight. */
+    @Test
+    void theLastMissedHeartbeatCountsAgainstTheGraceOfASilentNode() {
+        Scenario cluster = Scenario.nodes(1).pass(10_000);
+        cluster.cluster(settings -> settings.setHeartbeatPeriod(Durations.fromSeconds(1)));
+        assertThat(stateOf(cluster.sessionLost("n1").pass(3_999))).isEqualTo(NodeState.NODE_STATE_READY);
+        assertThat(stateOf(cluster.pass(1))).isEqualTo(NodeState.NODE_STATE_DOWN);
+    }
+
     /** On a busy machine it takes longer than the grace of a silent one to start an agent. */
     @Test
     void anAgentThatStartsAgainHasThreeTimesTheGrace() {

@@ -94,9 +94,9 @@ final class LeaderDuties implements LeadershipListener {
                 new RootRetirement(term.number(), leadership, member.feed()::current,
                         () -> member.reachableVoters(SILENCE), WATCH_PERIOD),
                 new StopRelease(term.number(), leadership, member.feed()::current, member.feed()::now, routes,
-                        RELEASE_PERIOD),
+                        RELEASE_PERIOD, member.feed()::awaitAfter),
                 new StackDuty(term.number(), leadership, member.feed()::current, member.feed()::now, ids,
-                        STACK_PERIOD));
+                        STACK_PERIOD, member.feed()::awaitAfter));
         duties.forEach(TermDuty::start);
     }
 

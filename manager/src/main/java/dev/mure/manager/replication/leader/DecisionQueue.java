@@ -8,6 +8,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Decisions that wait for the leader's thread, and their callers, who wait for the outcome: none for longer than it is willing to, and
@@ -23,6 +24,8 @@ final class DecisionQueue implements AutoCloseable {
     /** All that somebody waits for, taken out of the queue or not. */
     private final Set<Ticket<?>> open = ConcurrentHashMap.newKeySet();
     private final Thread deadlines;
+    /** That thread waits for a decision to come. */
+    private volatile boolean resting;
     private volatile boolean closed;
 
     /**
@@ -43,6 +46,9 @@ final class DecisionQueue implements AutoCloseable {
             throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
         Ticket<R> ticket = new Ticket<>(decision, timeout, System.nanoTime());
         open.add(ticket);
+        if (resting) {
+            LockSupport.unpark(deadlines);
+        }
         try {
             if (!waiting.offer(ticket, timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw new NotLeadingException("the leader has " + PLACES + " requests waiting: try again");
@@ -74,6 +80,11 @@ final class DecisionQueue implements AutoCloseable {
     private void watchDeadlines() {
         try {
             while (!closed) {
+                resting = true;
+                if (open.isEmpty()) {
+                    LockSupport.park(this);
+                }
+                resting = false;
                 Thread.sleep(LOOK_AT_DEADLINES);
                 long now = System.nanoTime();
                 open.forEach(ticket -> ticket.expire(now));

@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.leader;
 
+import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.RouteSettlement;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -26,6 +27,7 @@ public final class StopRelease extends TermDuty {
     private final Supplier<ClusterState> state;
     private final LongSupplier stateClock;
     private final TakenRoutes taken;
+    private final Rest rest;
     private final RouteSettlement settlement = new RouteSettlement();
 
     /**
@@ -36,18 +38,22 @@ public final class StopRelease extends TermDuty {
      * @param period how often it looks
      */
     public StopRelease(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
-            TakenRoutes taken, Duration period) {
+            TakenRoutes taken, Duration period, Rest rest) {
         super("stop-release-" + term, period);
         this.decisions = decisions;
         this.state = state;
         this.stateClock = stateClock;
         this.taken = taken;
+        this.rest = rest;
     }
 
     @Override
     protected void look() throws InterruptedException {
         ClusterState now = state.get();
         Optional<SettledRoutes> settled = settlement.look(now, taken::by, stateClock.getAsLong());
+        if (HeldStops.in(now).isEmpty()) {
+            rest.awaitAfter(now);
+        }
         if (settled.isEmpty()) {
             return;
         }

@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.leader;
 
+import dev.mure.manager.state.store.ClusterState;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -8,6 +9,12 @@ import org.slf4j.LoggerFactory;
 public abstract class TermDuty implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TermDuty.class);
+
+    /** Where a duty that looks often waits while the state has nothing for it: each wake-up shows on a machine at rest. */
+    public interface Rest {
+        /** Until there is a later state, or a long time has passed. */
+        void awaitAfter(ClusterState seen) throws InterruptedException;
+    }
 
     private final Duration period;
     private final Thread thread;

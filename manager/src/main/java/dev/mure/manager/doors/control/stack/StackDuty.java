@@ -1,6 +1,7 @@
 package dev.mure.manager.doors.control.stack;
 
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -28,6 +29,7 @@ public final class StackDuty extends TermDuty {
     private final Supplier<ClusterState> state;
     private final LongSupplier stateClock;
     private final IdSource ids;
+    private final Rest rest;
 
     /**
      * A duty; {@link #start} sets it going.
@@ -38,22 +40,28 @@ public final class StackDuty extends TermDuty {
      * @param period how often it looks
      */
     public StackDuty(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
-            IdSource ids, Duration period) {
+            IdSource ids, Duration period, Rest rest) {
         super("stacks-" + term, period);
         this.decisions = decisions;
         this.state = state;
         this.stateClock = stateClock;
         this.ids = ids;
+        this.rest = rest;
     }
 
     @Override
     protected void look() throws InterruptedException {
         ClusterState now = state.get();
+        boolean busy = false;
         for (NamedObject stack : now.objects(KindCase.STACK)) {
+            busy |= stack.getStack().getRemoved() || StackStates.underWay(stack.getStack().getRollout());
             // Most looks find nothing, and are none of the leader's one thread.
             if (new StackProgress(stack.getId(), ids).decide(now, stateClock.getAsLong()).answer()) {
                 goOn(stack);
             }
+        }
+        if (!busy) {
+            rest.awaitAfter(now);
         }
     }
 

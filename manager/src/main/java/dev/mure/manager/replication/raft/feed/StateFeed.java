@@ -79,6 +79,15 @@ public final class StateFeed {
         return await(at -> at.state.index(), stateIndex, timeout, "state index");
     }
 
+    /** Waits until there is a later state than that, and for a minute at most. */
+    public void awaitAfter(ClusterState seen) throws InterruptedException {
+        try {
+            ClusterState _ = awaitIndex(seen.index() + 1, Duration.ofMinutes(1));
+        } catch (TimeoutException e) {
+            // Nothing happens, which is no fault.
+        }
+    }
+
     /**
      * Waits until the log is applied that far.
      *

@@ -15,12 +15,16 @@ final class EngineWatch implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(EngineWatch.class);
 
+    /** To say who it is Docker's engine starts other programs. One that was out of reach is asked at once. */
+    private static final int LOOKS_BETWEEN_DESCRIPTIONS = 15;
+
     private final ContainerRuntime runtime;
     private final Duration period;
     private final Thread thread = Thread.ofVirtual().name("engine-watch").unstarted(this::run);
     private final CountDownLatch firstLook = new CountDownLatch(1);
     private volatile String trouble = "the container engine has not answered yet";
     private volatile Optional<RuntimeDescription> engine = Optional.empty();
+    private long looks;
 
     private EngineWatch(ContainerRuntime runtime, Duration period) {
         this.runtime = runtime;
@@ -63,15 +67,11 @@ final class EngineWatch implements AutoCloseable {
     private void look() throws InterruptedException {
         String found = "";
         try {
-            RuntimeDescription now = runtime.describe();
-            if (!now.support().ignored().isEmpty() && !engine.equals(Optional.of(now))) {
-                log.info("Passed over on this node, whatever services ask for: {}",
-                        String.join(", ", now.support().ignored()));
+            if (trouble.isEmpty() && ++looks % LOOKS_BETWEEN_DESCRIPTIONS != 0) {
+                runtime.ping();
+            } else {
+                describe();
             }
-            if (engine.isEmpty()) {
-                log.info("Runs containers with {} {}", now.runtime(), now.version());
-            }
-            engine = Optional.of(now);
         } catch (RuntimeFailure e) {
             found = "the container engine is in trouble: " + e.reason();
         }
@@ -83,6 +83,18 @@ final class EngineWatch implements AutoCloseable {
             }
             trouble = found;
         }
+    }
+
+    private void describe() throws RuntimeFailure, InterruptedException {
+        RuntimeDescription now = runtime.describe();
+        if (!now.support().ignored().isEmpty() && !engine.equals(Optional.of(now))) {
+            log.info("Passed over on this node, whatever services ask for: {}",
+                    String.join(", ", now.support().ignored()));
+        }
+        if (engine.isEmpty()) {
+            log.info("Runs containers with {} {}", now.runtime(), now.version());
+        }
+        engine = Optional.of(now);
     }
 
     @Override

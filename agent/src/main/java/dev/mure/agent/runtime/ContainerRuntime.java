@@ -19,8 +19,13 @@ import java.util.function.Consumer;
  */
 public interface ContainerRuntime extends AutoCloseable {
 
-    /** Asks the engine who it is; also the way to find out whether it is there. */
+    /** Asks the engine who it is. */
     RuntimeDescription describe() throws RuntimeFailure, InterruptedException;
+
+    /** Asks only whether it is there. */
+    default void ping() throws RuntimeFailure, InterruptedException {
+        RuntimeDescription _ = describe();
+    }
 
     /** All containers of that cluster and node, ended ones included; never those of others. */
     List<HeldContainer> inventory(NodeScope scope) throws RuntimeFailure, InterruptedException;

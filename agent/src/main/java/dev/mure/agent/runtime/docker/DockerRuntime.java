@@ -172,6 +172,15 @@ public final class DockerRuntime implements ContainerRuntime {
         }
     }
 
+    @Override
+    public void ping() throws RuntimeFailure, InterruptedException {
+        try {
+            engine.run("ping", ASK_LIMIT, docker -> docker.pingCmd().exec());
+        } catch (Refused e) {
+            throw EngineErrors.infrastructure(e);
+        }
+    }
+
     /** An engine behind TCP may be another machine's, and one behind a socket that of the machine around this container. */
     private List<Path> data(Info info) {
         return address.startsWith("unix:") ? EngineData.folders(info) : List.of();

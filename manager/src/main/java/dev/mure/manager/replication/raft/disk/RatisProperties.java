@@ -93,6 +93,8 @@ public final class RatisProperties {
         RaftServerConfigKeys.Write.setElementLimit(properties, 4 * LeaderTerm.MAX_IN_FLIGHT);
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(2L * LeaderTerm.MAX_IN_FLIGHT_BYTES));
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES));
+        // The least that Ratis takes, an entry with its length and checksum: all of it is resident, and the default is twice as much.
+        RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES + 8));
         // No heartbeats go out while a snapshot does: each part must arrive, and be answered, well within an election timeout.
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(properties,
                 SizeInBytes.valueOf(SNAPSHOT_PART_BYTES));

@@ -99,7 +99,9 @@ class ShopIT {
 
         assertThat(broken.exitCode()).as(broken.toString()).isEqualTo(11);
         assertThat(broken.err()).contains("stack shop was taken back: shop_web.", "| no such release");
-        assertThat(mure.run("stack", "logs", "shop").succeeded()).contains("worker 3 at work", "no such release");
+        CliResult logs = mure.run("stack", "logs", "shop");
+        assertThat(logs.succeeded()).contains("worker 3 at work");
+        assertThat(logs.err()).contains("no such release");
         assertThat(mure.run("exec", "shop_worker.1", "env").succeeded()).contains("RELEASE=2");
         assertThat(page("a3", 8080)).startsWith("release 2, sale");
     }
@@ -133,7 +135,6 @@ class ShopIT {
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
         CliResult result = command.await(DEPLOYMENT_LIMIT);
-        System.out.println("DEBUG " + result);
         leader.process().start();
         cluster.awaitComplete();
         return result;

@@ -35,7 +35,8 @@ record Page(String text) {
 
     private Page sections(Predicate<String> heading) {
         List<String> all = List.of(text.split("(?m)^(?=##+ )"));
-        List<String> kept = all.stream().filter(section -> heading.test(section.lines().findFirst().orElse(""))).toList();
+        List<String> kept =
+                all.stream().filter(section -> heading.test(section.lines().findFirst().orElse(""))).toList();
         assertThat(kept).as("the page has such a section, and others").isNotEmpty().hasSizeLessThan(all.size());
         return new Page(String.join("", kept));
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** docs/tutorial.md, by a reader who has nothing but {@code mure} and {@code curl}. */
 @Tag("long")
-class PagesInALabIT {
+class TypedInALabIT {
 
     @Test
     void theTutorialWorksAsTypedAndLeavesNothing() throws IOException {

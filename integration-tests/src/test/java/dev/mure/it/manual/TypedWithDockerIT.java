@@ -25,14 +25,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Order(1)
 @Tag("long")
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has a host of its own")
-class PagesWithDockerIT {
+class TypedWithDockerIT {
 
     private static final String NODE = "m1";
     private static final EngineHosts HOSTS = new EngineHosts(NODE);
 
     @RegisterExtension
     static final SharedCluster SHARED =
-            SharedCluster.of(new ClusterShape(1, 0, true), PagesWithDockerIT::engine, HOSTS::network);
+            SharedCluster.of(new ClusterShape(1, 0, true), TypedWithDockerIT::engine, HOSTS::network);
 
     private final MureCli reader = SHARED.get().cli().behind(HOSTS.network().host(NODE).launcher())
             .with("DOCKER_HOST", "unix://" + HOSTS.engine(NODE).socket());

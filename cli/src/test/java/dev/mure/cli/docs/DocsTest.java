@@ -1,0 +1,116 @@
+package dev.mure.cli.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** What README and docs/ link to and tell people to type is there. */
+class DocsTest {
+
+    private static final Path README = Path.of("../README.md");
+    private static final Path DOCS = Path.of("../docs");
+    private static final Path REFERENCE = DOCS.resolve("reference");
+    private static final KnownCommands KNOWN = new KnownCommands(below(REFERENCE));
+    /** {@code mure} where a shell or a crontab takes it for a program, up to the end of that command. */
+    private static final Pattern COMMAND = Pattern.compile(
+            "(?:^|[|;&($*]|=\\S*|\\broot|-u mure|ssh \\w+) *(?:\\./|[\\w/]*bin/)?(?<!-u )\\bmure ([^|;&)#>]*)");
+    /** Of other programs, and named without them. */
+    private static final List<String> FOREIGN_FLAGS = List.of("--plugin");
+
+    static List<Path> pages() {
+        return Stream.concat(Stream.of(README), below(DOCS).stream()).toList();
+    }
+
+    static List<Path> writtenPages() {
+        return pages().stream().filter(page -> !page.startsWith(REFERENCE)).toList();
+    }
+
+    @ParameterizedTest
+    @MethodSource("pages")
+    void linksLeadSomewhere(Path page) {
+        assertThat(Markdown.read(page).links()).filteredOn(link -> !leadsSomewhere(page, link)).as("dead in %s", page)
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("writtenPages")
+    void commandsAndFlagsExist(Path page) {
+        assertThat(faults(Markdown.read(page))).as("in %s", page).isEmpty();
+    }
+
+    @Test
+    void theReadmeLeadsToEveryPage() {
+        List<Path> linked = Markdown.read(README).links().stream()
+                .map(link -> README.resolveSibling(link.replaceFirst("#.*", ""))).toList();
+        // That one is the design's former address.
+        assertThat(writtenPages()).filteredOn(page -> linked.stream().noneMatch(page::startsWith))
+                .containsExactly(README, DOCS.resolve("architecture.md"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = "=>", textBlock = """
+            `mure services ls` => mure has no command services
+            `mure service list-all` => mure service has no command list-all
+            `RELEASE=1 mure stack deploy --replicas 2 shop` => mure stack deploy has no flag --replicas
+            `service ls --typo` => mure service ls has no flag --typo
+            `sudo -u mure mure manager recover --init` => mure manager recover has no flag --init
+            `cat key | mure service create --name web --typo web:1` => mure service create has no flag --typo
+            `--typo 5` => no command has the flag --typo
+            """)
+    void whatDoesNotExistIsFound(String text, String fault) {
+        assertThat(faults(new Markdown(text))).containsExactly(fault);
+    }
+
+    @Test
+    void deadLinksAreFound() {
+        assertThat(List.of("docs/none.md", "docs/install.md#none", "#none"))
+                .noneMatch(link -> leadsSomewhere(README, link));
+    }
+
+    private static boolean leadsSomewhere(Path page, String link) {
+        String[] parts = link.split("#", 2);
+        Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
+        return Files.exists(target) && (parts.length == 1 || Markdown.read(target).anchors().contains(parts[1]));
+    }
+
+    private static List<String> faults(Markdown page) {
+        List<String> faults = new ArrayList<>();
+        List<String> lines = new ArrayList<>(page.codeLines());
+        for (String span : page.spans()) {
+            lines.add(KNOWN.isShortForm(words(span)) ? "mure " + span : span);
+            if (span.startsWith("--")) {
+                words(span).stream().filter(word -> word.matches("--[a-z][\\w-]*(=.*)?"))
+                        .filter(flag -> !KNOWN.hasFlag(flag) && !FOREIGN_FLAGS.contains(flag) && !flag.equals("--help"))
+                        .forEach(flag -> faults.add("no command has the flag " + flag));
+            }
+        }
+        for (String line : lines) {
+            COMMAND.matcher(line.replaceAll("'[^']*'", "QUOTED")).results()
+                    .forEach(command -> KNOWN.fault(words(command.group(1))).ifPresent(faults::add));
+        }
+        return faults;
+    }
+
+    private static List<String> words(String text) {
+        return List.of(text.strip().split(" +"));
+    }
+
+    private static List<Path> below(Path folder) {
+        try (Stream<Path> files = Files.walk(folder)) {
+            return files.filter(file -> file.toString().endsWith(".md")).sorted().toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

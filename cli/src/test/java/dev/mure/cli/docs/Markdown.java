@@ -1,0 +1,57 @@
+package dev.mure.cli.docs;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** As much of a page as is needed to check it. */
+record Markdown(String text) {
+
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$");
+    private static final Pattern SPAN = Pattern.compile("`([^`]+)`");
+    private static final Pattern LINK = Pattern.compile("]\\(([^)]+)\\)");
+    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
+    private static final List<String> TYPED_LANGUAGES = List.of("", "sh", "console", "ini");
+
+    static Markdown read(Path file) {
+        try {
+            return new Markdown(Files.readString(file));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Those within the repository. */
+    List<String> links() {
+        return found(LINK, SPAN.matcher(prose()).replaceAll("")).filter(link -> !link.contains("://")).toList();
+    }
+
+    /** As GitHub makes them. */
+    List<String> anchors() {
+        return found(HEADING, prose())
+                .map(heading -> heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-')).toList();
+    }
+
+    List<String> spans() {
+        return found(SPAN, prose()).map(span -> span.replaceAll("\\s+", " ")).toList();
+    }
+
+    /** Of the blocks that may have commands; one that is continued is one. */
+    List<String> codeLines() {
+        return BLOCK.matcher(text).results().filter(block -> TYPED_LANGUAGES.contains(block.group(1)))
+                .flatMap(block -> block.group(2).replace("\\\n", " ").lines()).toList();
+    }
+
+    private String prose() {
+        return BLOCK.matcher(text).replaceAll("");
+    }
+
+    private static Stream<String> found(Pattern pattern, String in) {
+        return pattern.matcher(in).results().map(result -> result.group(1));
+    }
+}

@@ -1,0 +1,5 @@
+/** Checks of README and docs/. */
+@NullMarked
+package dev.mure.cli.docs;
+
+import org.jspecify.annotations.NullMarked;

@@ -2,6 +2,7 @@ package dev.mure.manager;
 
 import dev.mure.manager.doors.control.ControlMethods;
 import dev.mure.manager.doors.control.ExplainCalls;
+import dev.mure.manager.doors.control.Forecasts;
 import dev.mure.manager.doors.control.StreamCalls;
 import dev.mure.manager.doors.control.arrival.ImportCalls;
 import dev.mure.manager.doors.control.event.EventWatches;
@@ -12,6 +13,7 @@ import dev.mure.manager.doors.control.node.NodeViews;
 import dev.mure.manager.doors.control.object.FileCalls;
 import dev.mure.manager.doors.control.object.NetworkCalls;
 import dev.mure.manager.doors.control.object.VolumeCalls;
+import dev.mure.manager.doors.control.overview.ClusterWatches;
 import dev.mure.manager.doors.control.service.ServiceCalls;
 import dev.mure.manager.doors.control.service.ServiceWatches;
 import dev.mure.manager.doors.control.stack.StackCalls;
@@ -129,6 +131,7 @@ final class Manager {
     private volatile boolean leaving;
     private final ServiceWatches watches;
     private final EventWatches events;
+    private final ClusterWatches overview;
     private final Dispatcher dispatcher;
     private final GrpcDoor grpc;
     private final OwnCalls own;
@@ -164,7 +167,8 @@ final class Manager {
         CallLog calls = new CallLog(new RequestMetrics(metrics), System::nanoTime);
         LeaderLink leader = new LeaderLink(nodeId, raft, state, channels);
         LeaderReads reads = new LeaderReads(leadership, raft, leader, news, state, pulse, PATIENCE);
-        watches = new ServiceWatches(state, reads);
+        watches = new ServiceWatches(state, reads, pulse);
+        overview = new ClusterWatches(nodeId, reads, raft, pulse, ClusterWatches.BEAT);
         events = new EventWatches(state, reads, InstantSource.system());
         RaftMembership membership = new RaftMembership(member, decisions);
         LeaveSwarm departure =
@@ -174,22 +178,24 @@ final class Manager {
         AskedAgents agents = new AskedAgents(nodeId, state, dispatcher, channels);
         AgentStreams streams = new AgentStreams(nodeId, state, agents, ids);
         UsageSurvey usage = new UsageSurvey(state, agents, System::nanoTime);
+        Forecasts forecasts = new Forecasts(decisions);
         ServerServiceDefinition control = ServerInterceptors.intercept(forwarding(calls, leader, ControlMethods.of(
                 decisions, reads,
-                new ServiceCalls(decisions, reads, ids, state::nowMillis, watches, agents),
+                new ServiceCalls(forecasts, reads, ids, state::nowMillis, watches, agents),
                 new ImportCalls(ids, state::nowMillis),
                 new StackCalls(decisions, reads, ids, state::nowMillis, agents),
                 new FileCalls(ids),
                 new VolumeCalls(),
                 new UsageCalls(state, usage),
                 new NetworkCalls(ids, state),
-                new NodeCalls(decisions, new NodeViews(nodeId, raft, leader, pulse), raft, membership, departure),
+                new NodeCalls(decisions, forecasts, new NodeViews(nodeId, raft, leader, pulse), raft, membership,
+                        departure),
                 new SwarmCalls(reads, raft, departure,
                         new DescribeSwarm(leader, new SwarmView(nodeId, options.httpAddress(), member, raft, pulse))),
                 new TrustCalls(decisions, state::nowMillis, new JoinTokens(nodeId, random),
                         new ClientCertificates(random, InstantSource.system()),
                         new EncryptionKeys(keys::ring, random)),
-                new StreamCalls(state, streams), events,
+                new StreamCalls(state, streams), events, overview,
                 new ExplainCalls(reads, state::nowMillis, pulse))), new RequestLimits());
         ServerServiceDefinition peer = forwarding(calls, leader,
                 new PeerService(decisions, state, raft, membership, keys::ring, dispatcher, routes).bindService());
@@ -308,6 +314,7 @@ final class Manager {
         autolock.close();
         watches.close();
         events.close();
+        overview.close();
         dispatcher.close();
         http.stop(LAST_CALLS);
         own.close();

@@ -1,6 +1,8 @@
 package dev.mure.manager.planning;
 
+import com.google.protobuf.Timestamp;
 import dev.mure.v1.Rollout;
+import java.util.Optional;
 
 /** Questions about where a rollout stands. */
 public final class RolloutStates {
@@ -21,6 +23,13 @@ public final class RolloutStates {
             case ROLLOUT_STATE_PAUSED, ROLLOUT_STATE_ROLLBACK_PAUSED -> true;
             default -> false;
         };
+    }
+
+    /** Since when it is paused; empty if it is not. Where an older leader paused it, when it last changed. */
+    public static Optional<Timestamp> pausedAt(Rollout rollout) {
+        return paused(rollout)
+                ? Optional.of(rollout.hasPausedAt() ? rollout.getPausedAt() : rollout.getMeta().getUpdatedAt())
+                : Optional.empty();
     }
 
     /** It leads back to an older revision. */

@@ -5,6 +5,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,6 +18,10 @@ import java.util.Optional;
  * @param tasks the slot's tasks, the oldest first
  */
 public record Slot(SlotId id, List<Task> tasks) {
+
+    private static final Comparator<Task> STANDS_FOR_IT = Comparator.<Task, Boolean>comparing(Slot::live)
+            .thenComparingInt(task -> live(task) ? task.getDesired().getState().getNumber() : 0)
+            .thenComparingLong(task -> task.getMeta().getCreatedVersion());
 
     public Slot {
         tasks = List.copyOf(tasks);
@@ -86,6 +91,17 @@ public record Slot(SlotId id, List<Task> tasks) {
                 .filter(Slot::kept)
                 .reduce((older,
                         newer) -> newer.getDesired().getVersion() >= older.getDesired().getVersion() ? newer : older);
+    }
+
+    /** The task that users are shown for it: the live one that is furthest in desire, else the newest. Empty if it does not exist. */
+    public Optional<Task> standing() {
+        return tasks.stream()
+                .filter(Slot::kept)
+                .reduce((older, newer) -> STANDS_FOR_IT.compare(older, newer) > 0 ? older : newer);
+    }
+
+    private static boolean live(Task task) {
+        return TaskStates.wanted(task) && !TaskStates.ended(task);
     }
 
     /** Whether every task that is no longer wanted is over, as far as anybody can know. */

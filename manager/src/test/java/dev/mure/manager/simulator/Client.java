@@ -194,7 +194,7 @@ final class Client {
 
     private List<Mutation> steerPaused(ClusterState state, Service service, long nowMillis) {
         return mutations(switch (random.nextInt(10)) {
-            case 0 -> RolloutControl.pause(state, service);
+            case 0 -> RolloutControl.pause(state, service, nowMillis);
             case 1 -> RolloutControl.step(state, service, 1 + random.nextInt(3), nowMillis);
             case 2 -> RolloutControl.promote(state, service, nowMillis);
             case 3 -> RolloutControl.set(state, service, changes());
@@ -205,7 +205,7 @@ final class Client {
 
     private List<Mutation> steer(ClusterState state, Service service, long nowMillis) {
         return mutations(switch (random.nextInt(7)) {
-            case 0, 1 -> RolloutControl.pause(state, service);
+            case 0, 1 -> RolloutControl.pause(state, service, nowMillis);
             case 2 -> RolloutControl.step(state, service, 1 + random.nextInt(3), nowMillis);
             case 3 -> RolloutControl.promote(state, service, nowMillis);
             case 4 -> abort(state, service, nowMillis);

@@ -98,7 +98,7 @@ class FailoverTest {
                         .settleFor(7_000)),
                 new Story("pause, steps and promotion by hand", web -> {
                     stable(web, 4).policy(update -> update.setCanary(count(1))).update("v2").agents(2);
-                    web.steer(RolloutControl.pause(web.state(), web.service())).settleFor(1_000);
+                    web.steer(RolloutControl.pause(web.state(), web.service(), web.now())).settleFor(1_000);
                     web.steer(RolloutControl.step(web.state(), web.service(), 1, web.now())).settleFor(1_000);
                     web.steer(RolloutControl.promote(web.state(), web.service(), web.now())).settleFor(8_000);
                     return web;

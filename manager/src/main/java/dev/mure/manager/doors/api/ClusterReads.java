@@ -21,6 +21,9 @@ public interface ClusterReads {
     /** What this manager has applied. */
     ClusterState stale();
 
+    /** The state clock now. */
+    long nowMillis();
+
     /** Wall time since when this manager knows no leader, which is how old {@link #stale} may be; empty while it knows one. */
     Optional<Instant> leaderlessSince();
 

@@ -3,6 +3,7 @@ package dev.mure.manager.doors.api;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.Timestamp;
+import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Staleness;
 import java.time.Instant;
@@ -26,10 +27,29 @@ public record Freshness(boolean stale, Staleness staleness) {
         return new Freshness(true, staleness.build());
     }
 
-    /** Says in an answer of which state it is, and how old that may be. */
-    public <R extends Message> R on(R answer, ClusterState state) {
+    /**
+     * Of a message of a stream, which follows the leader's state as long as there is one.
+     *
+     * @param quorumLost names who does not answer, if no leader is possible
+     */
+    public static Freshness ofStream(Optional<Instant> leaderlessSince, Optional<String> quorumLost) {
+        return leaderlessSince.isEmpty() && quorumLost.isEmpty()
+                ? LINEARIZABLE
+                : new Freshness(true, stale(leaderlessSince).staleness.toBuilder()
+                        .setReason(quorumLost.orElse("no manager leads"))
+                        .build());
+    }
+
+    /**
+     * Says in an answer of which state and moment it is, and how old that may be.
+     *
+     * @param nowMillis the state clock
+     */
+    public <R extends Message> R on(R answer, ClusterState state, long nowMillis) {
         Message.Builder stamped = answer.toBuilder();
         set(stamped, "index", state.index());
+        set(stamped, "clock_millis", nowMillis);
+        set(stamped, "now", StateTime.wallTime(state, nowMillis));
         set(stamped, "stale", stale);
         set(stamped, "staleness", staleness);
         @SuppressWarnings("unchecked") // A builder builds what it was made of.

@@ -98,7 +98,7 @@ public final class ControlMethods {
                 Freshness freshness = wanted == Consistency.CONSISTENCY_STALE
                         ? Freshness.stale(reads.leaderlessSince())
                         : Freshness.LINEARIZABLE;
-                return freshness.on(view.of(request, state), state);
+                return freshness.on(view.of(request, state), state, reads.nowMillis());
             } catch (InterruptedException e) {
                 throw Statuses.interrupted();
             }

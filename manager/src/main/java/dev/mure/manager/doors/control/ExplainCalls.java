@@ -2,26 +2,21 @@ package dev.mure.manager.doors.control;
 
 import dev.mure.manager.doors.api.ClusterReads;
 import dev.mure.manager.doors.api.Freshness;
-import dev.mure.manager.doors.enrolment.RootViews;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.doors.forwarding.Quorum;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagersSeen;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ExplainRequest;
 import dev.mure.v1.ExplainResponse;
 import dev.mure.v1.Explanation;
-import dev.mure.v1.Node;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
@@ -58,7 +53,7 @@ public final class ExplainCalls implements ControlMethods.Subject {
                     .on(ExplainResponse.newBuilder()
                             .addAllExplanations(found.stream().limit(MOST).toList())
                             .setLeftOut(Math.max(0, found.size() - MOST))
-                            .build(), state);
+                            .build(), state, stateClock.getAsLong());
         });
     }
 
@@ -76,7 +71,7 @@ public final class ExplainCalls implements ControlMethods.Subject {
     }
 
     private List<Explanation> found(ExplainRequest request, ClusterState state) throws Refusal {
-        Explanations explanations = new Explanations(state, stateClock.getAsLong(), managers(state));
+        Explanations explanations = new Explanations(state, stateClock.getAsLong(), SeenManagers.of(quorum, state));
         if (request.getSubjectsCount() == 0) {
             return explanations.all();
         }
@@ -84,17 +79,6 @@ public final class ExplainCalls implements ControlMethods.Subject {
         for (String subject : request.getSubjectsList()) {
             found.addAll(SubjectLookup.find(state, subject).explain(explanations));
         }
-        return found.stream().distinct().toList();
-    }
-
-    private ManagersSeen managers(ClusterState state) {
-        Map<String, Instant> silent = new HashMap<>();
-        for (Node node : state.nodes()) {
-            if (node.hasManager()) {
-                quorum.silentSince(node.getId()).ifPresent(since -> silent.put(node.getId(), since));
-            }
-        }
-        return new ManagersSeen(quorum.lost(), quorum.leaderlessSince(), silent,
-                RootViews.datesOfOneNotGood(state, Instant.now()));
+        return found.stream().distinct().sorted(Comparator.comparing(Explanation::getUrgency)).toList();
     }
 }

@@ -86,6 +86,11 @@ public final class LeaderReads implements ClusterReads {
     }
 
     @Override
+    public long nowMillis() {
+        return state.nowMillis();
+    }
+
+    @Override
     public Optional<Instant> leaderlessSince() {
         return quorum.leaderlessSince();
     }

@@ -16,9 +16,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Says what is not as wanted, why, and what to do. Empty lists mean that all is well. */
+/** Says what is not as wanted, why, and what to do; the most urgent first. Empty lists mean that all is well. */
 public final class Explanations {
 
     private final ClusterState state;
@@ -39,10 +40,10 @@ public final class Explanations {
         this.slots = new SlotCauses(state, nowMillis);
         this.nodes = new NodeCauses(state, nowMillis, managers, slots);
         this.services = new ServiceCauses(state, nowMillis);
-        this.wording = new Wording(state, nowMillis);
+        this.wording = new Wording(state, nowMillis, new Origins(state, managers));
     }
 
-    /** Of everything: the managers, the nodes by name, the services by name. */
+    /** Of everything; among equals the managers, the nodes by name, the services by name. */
     public List<Explanation> all() {
         List<Finding> found = new ArrayList<>(cluster());
         state.nodes().stream().sorted(Comparator.comparing(Node::getName)).map(this::find).forEach(found::addAll);
@@ -61,6 +62,11 @@ public final class Explanations {
 
     public List<Explanation> of(Service service) {
         return worded(find(service));
+    }
+
+    /** Of nothing but the node. */
+    public List<Explanation> ofItself(Node node) {
+        return worded(find(node));
     }
 
     /** Of the node, and of tasks that fail there. Who asks for one node wants to know as well that somebody took it out of use. */
@@ -91,7 +97,7 @@ public final class Explanations {
     }
 
     private List<Explanation> worded(List<Finding> findings) {
-        return findings.stream().map(wording::of).toList();
+        return findings.stream().sorted(Comparator.comparing(Finding::urgency)).map(wording::of).toList();
     }
 
     private List<Finding> cluster() {
@@ -148,7 +154,8 @@ public final class Explanations {
     private Optional<Finding> find(Slot slot) {
         return slots.of(slot).map(cause -> {
             Task task = slot.tasks().getLast();
-            return new Finding(Subject.TASK, task.getId(), SlotName.of(state, task), cause);
+            return new Finding(Subject.TASK, task.getId(), SlotName.of(state, task), cause,
+                    Urgencies.of(state, slot, cause), List.of());
         });
     }
 
@@ -164,14 +171,15 @@ public final class Explanations {
 
     /** Hundreds of slots may have one trouble: the first of them is told, with the names of the others. */
     private static List<Finding> alikeTogether(Stream<Finding> findings) {
-        Map<String, Finding> byTrouble = new LinkedHashMap<>();
-        findings.forEach(finding -> byTrouble.merge(finding.cause().trouble() + words(finding.cause()), finding,
-                (first, next) -> {
-                    List<String> others = new ArrayList<>(first.others());
-                    others.add(next.name());
-                    return new Finding(first.subject(), first.id(), first.name(), first.cause(), others);
-                }));
-        return List.copyOf(byTrouble.values());
+        Map<String, List<Finding>> byTrouble = findings.collect(Collectors.groupingBy(
+                finding -> finding.cause().trouble() + words(finding.cause()), LinkedHashMap::new,
+                Collectors.toList()));
+        return byTrouble.values().stream().map(alike -> {
+            Finding first = alike.getFirst();
+            return new Finding(first.subject(), first.id(), first.name(), first.cause(),
+                    alike.stream().map(Finding::urgency).min(Comparator.naturalOrder()).orElseThrow(),
+                    alike.stream().skip(1).map(Finding::name).toList());
+        }).toList();
     }
 
     private static String words(Cause cause) {

@@ -16,6 +16,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.node.ShellText;
 import dev.mure.node.registry.RegistryName;
+import dev.mure.v1.Action;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Mount;
@@ -41,8 +42,27 @@ final class NextStep {
      * What to do.
      *
      * @param command that does it; empty if there is none
+     * @param action the same for programs, where one request does it
      */
-    record Step(String words, String command) {}
+    record Step(String words, String command, Optional<Action> action) {
+
+        Step(String words, String command) {
+            this(words, command, Optional.empty());
+        }
+
+        Step by(Action.Kind kind, Service service) {
+            return by(kind, service.getId(), service.getName());
+        }
+
+        Step by(Action.Kind kind, Node node) {
+            return by(kind, node.getId(), node.getName());
+        }
+
+        Step by(Action.Kind kind, String target, String name) {
+            return new Step(words, command,
+                    Optional.of(Action.newBuilder().setKind(kind).setTarget(target).setTargetName(name).build()));
+        }
+    }
 
     private static final String NODE_LABEL = "node.labels.";
     private static final String ADD_NODE = "mure swarm join-token worker";
@@ -79,7 +99,8 @@ final class NextStep {
                     ? new Step("on " + node.getName() + ", end them; this lists them",
                             "docker ps --filter network=" + ShellText.quoted(network))
                     : new Step("have its tasks leave " + node.getName() + " for a moment, then make it active again",
-                            "mure node update --availability drain " + ShellText.quoted(node.getName()));
+                            "mure node update --availability drain " + ShellText.quoted(node.getName()))
+                            .by(Action.Kind.DRAIN_NODE, node);
             case Cause.AvoidedNode(Node node, Service service, Task failed) -> ofFailure(FailureWords.of(failed),
                     failed, service)
                     .orElseGet(() -> new Step("find out what " + node.getName() + " has not that others have", ""));
@@ -88,13 +109,15 @@ final class NextStep {
                     .filter(node -> !node.getLeaving() && meetsConstraints(task, node))
                     .flatMap(node -> NodeTrouble.of(node).map(why -> repair(node, why)))
                     .orElseGet(() -> new Step("if the data there is not needed any more, let it start elsewhere",
-                            "mure volume release " + volume(task)));
+                            "mure volume release " + volume(task))
+                            .by(Action.Kind.RELEASE_VOLUME, volume(task), volume(task)));
             case Cause.NodeAway(Task task) -> state.node(task.getNodeId())
                     .flatMap(node -> NodeTrouble.of(node).map(why -> repair(node, why)))
                     .orElseGet(() -> new Step("wait", ""));
             case Cause.Failed(Trouble trouble, Task task, int _, long _) -> afterFailure(trouble, task);
             case Cause.GivenUp(Task task) -> new Step("when the reason is mended, have it started again",
-                    "mure service update --force " + serviceName(task));
+                    "mure service update --force " + serviceName(task))
+                    .by(Action.Kind.RESTART, task.getServiceId(), serviceName(task));
             case Cause.Slow(Task task) -> new Step("wait; the agent's log on " + nodeName(task) + " says what it does",
                     "journalctl -u mure-agent");
             case Cause.Stopped stopped -> goOn(stopped);
@@ -113,7 +136,8 @@ final class NextStep {
                     .filter(node -> NodeTrouble.of(node).filter(why -> why.kind() == NodeTrouble.Kind.DOWN).isPresent())
                     .findFirst()
                     .map(node -> new Step("start " + node.getName() + " again, or forget it if it is gone for good",
-                            "mure node rm " + ShellText.quoted(NodeReference.of(state, node))))
+                            "mure node rm " + ShellText.quoted(NodeReference.of(state, node)))
+                            .by(Action.Kind.REMOVE_NODE, node))
                     .orElseGet(() -> new Step("wait; the agent's log on " + nodeName(tasks.getFirst())
                             + " says what holds it up", "journalctl -u mure-agent"));
         };
@@ -125,7 +149,8 @@ final class NextStep {
         String name = NodeReference.of(state, node);
         return switch (why.kind()) {
             case DRAINED, PAUSED -> new Step("take " + name + " into use again",
-                    "mure node update --availability active " + ShellText.quoted(name));
+                    "mure node update --availability active " + ShellText.quoted(name))
+                    .by(Action.Kind.ACTIVATE_NODE, node);
             case ENGINE -> new Step(
                     "on " + name + ", start the container engine; to restart one that hangs ends its containers"
                             + " unless it has live-restore",
@@ -373,7 +398,8 @@ final class NextStep {
             case IMAGE_MISSING, COMMAND_MISSING, UNHEALTHY, PROGRAM_ENDED ->
                     back(service, failed).orElseGet(() -> switch (trouble) {
                         case IMAGE_MISSING -> new Step("push that image, or name one that the registry has",
-                                update + "--image IMAGE " + name);
+                                update + "--image IMAGE " + name)
+                                .by(Action.Kind.UPDATE_IMAGE, service);
                         case COMMAND_MISSING ->
                                 new Step("name a command that the image has", update + "--entrypoint COMMAND " + name);
                         case UNHEALTHY -> new Step(
@@ -383,7 +409,8 @@ final class NextStep {
                                 ? new Step("if it is there to end, say so; else mend what makes it end",
                                         update + "--restart-condition on-failure " + name)
                                 : new Step("mend what its last words say, in the image or in its options",
-                                        update + "--image IMAGE " + name);
+                                        update + "--image IMAGE " + name)
+                                        .by(Action.Kind.UPDATE_IMAGE, service);
                     });
             default -> null;
         });
@@ -399,7 +426,8 @@ final class NextStep {
         return failed.getRevision() == service.getRevision()
                 ? Rollback.target(state, service)
                         .map(good -> new Step("go back to revision " + good.getNumber() + ", which worked",
-                                "mure service rollback " + service.getName()))
+                                "mure service rollback " + service.getName())
+                                .by(Action.Kind.ROLL_BACK, service))
                 : Optional.empty();
     }
 
@@ -426,13 +454,18 @@ final class NextStep {
         return switch (stopped.trouble()) {
             case UPDATE_FAILED, UPDATE_STUCK -> Rollback.target(state, stopped.service())
                     .map(good -> new Step("go back to revision " + good.getNumber() + ", or update to a mended image",
-                            "mure service rollback " + name))
-                    .orElseGet(() -> new Step("update to a mended image", "mure service update --image IMAGE " + name));
+                            "mure service rollback " + name)
+                            .by(Action.Kind.ROLL_BACK, stopped.service()))
+                    .orElseGet(() -> new Step("update to a mended image", "mure service update --image IMAGE " + name)
+                            .by(Action.Kind.UPDATE_IMAGE, stopped.service()));
             case CANARY_WAITS -> new Step("look whether the new tasks are good, then go on; 'mure rollout abort " + name
-                    + "' goes back", "mure rollout promote " + name);
+                    + "' goes back", "mure rollout promote " + name)
+                    .by(Action.Kind.PROMOTE, stopped.service());
             case ROLLED_BACK ->
-                    new Step("mend what failed, then update again", "mure service update --image IMAGE " + name);
-            default -> new Step("go on; 'mure rollout abort " + name + "' goes back", "mure rollout resume " + name);
+                    new Step("mend what failed, then update again", "mure service update --image IMAGE " + name)
+                            .by(Action.Kind.UPDATE_IMAGE, stopped.service());
+            default -> new Step("go on; 'mure rollout abort " + name + "' goes back", "mure rollout resume " + name)
+                    .by(Action.Kind.RESUME, stopped.service());
         };
     }
 

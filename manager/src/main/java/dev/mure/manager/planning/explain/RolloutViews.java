@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.DisruptionBudget;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.RolloutStates;
@@ -9,20 +8,19 @@ import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.forecast.RecentStarts;
 import dev.mure.manager.planning.rollout.Stage;
-import dev.mure.manager.state.spec.TimeText;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutView;
+import dev.mure.v1.RolloutWait;
+import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.Service;
-import dev.mure.v1.SlotProgress;
 import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /** What a user is shown of a rollout: how far it got, what it waits for, how long it will take. Read off the state only. */
 public final class RolloutViews {
@@ -49,14 +47,8 @@ public final class RolloutViews {
     }
 
     public RolloutView of(Service service, Rollout rollout) {
-        CurrentSpec target = new CurrentSpec(state, service);
-        Map<Integer, SlotProgress> progress = new HashMap<>();
-        rollout.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot));
-        List<SlotView> slots = Slot.existingOf(state, service.getId())
-                .stream()
-                .map(slot -> SlotView.of(state, service, target, slot, Optional.ofNullable(progress.get(slot.number())),
-                        rollout.getPolicy(), nowMillis))
-                .toList();
+        List<SlotView> slots = SlotView.allOf(state, service, rollout, nowMillis);
+        List<Told> waiting = waitingFor(service, rollout, slots);
         RolloutView.Builder view = RolloutView.newBuilder()
                 .setRollout(rollout)
                 .setServiceName(service.getName())
@@ -67,8 +59,10 @@ public final class RolloutViews {
                         .stream()
                         .filter(slot -> !slot.getFailedTaskId().isEmpty())
                         .count())
-                .addAllWaitingFor(shortened(waitingFor(service, rollout, slots)));
-        estimateMillis(service, rollout, slots)
+                .addAllWaitingFor(shortened(waiting.stream().map(Told::line).toList()))
+                .addAllWaits(waiting.stream().limit(MAX_LINES).map(Told::data).toList());
+        RolloutStates.pausedAt(rollout).ifPresent(view::setPausedAt);
+        estimateMillis(rollout, slots)
                 .ifPresent(millis -> view.setEstimate(Durations.fromMillis(millis)));
         return view.build();
     }
@@ -82,26 +76,42 @@ public final class RolloutViews {
         return shown;
     }
 
-    private List<String> waitingFor(Service service, Rollout rollout, List<SlotView> slots) {
-        List<String> lines = new ArrayList<>();
-        if (RolloutStates.paused(rollout)) {
-            lines.add(pauses.why(rollout));
+    /** For people and for programs. */
+    private record Told(String line, RolloutWait data) {
+
+        Told(Waiting waiting) {
+            this(waiting.line(), waiting.data().build());
         }
-        slots.stream().map(waits::of).flatMap(Optional::stream).forEach(lines::add);
-        if (RolloutStates.underWay(rollout)) {
-            canary(rollout).or(() -> nextSlot(service, rollout, slots)).ifPresent(lines::add);
-            watch(rollout, slots).ifPresent(lines::add);
-            progressDeadline(rollout).ifPresent(lines::add);
-        }
-        return lines;
     }
 
-    private Optional<String> canary(Rollout rollout) {
-        return rollout.getCanaryUntilClockMillis() > nowMillis ? Optional.of(pauses.canary(rollout)) : Optional.empty();
+    private List<Told> waitingFor(Service service, Rollout rollout, List<SlotView> slots) {
+        List<Told> told = new ArrayList<>();
+        if (RolloutStates.paused(rollout)) {
+            told.add(new Told(canary(rollout).orElseGet(() -> new Waiting(Gate.PAUSE, pauses.why(rollout)))));
+        }
+        for (SlotView slot : slots) {
+            waits.of(slot).ifPresent(waiting -> told.add(new Told(waiting.line(), waiting.data()
+                    .setSlot(slot.slot().number())
+                    .setDeadlineClockMillis(slot.inWork() ? slot.progress().orElseThrow().getDeadlineClockMillis() : 0)
+                    .build())));
+        }
+        if (RolloutStates.underWay(rollout)) {
+            Stream.of(canary(rollout).or(() -> nextSlot(service, rollout, slots)), watch(rollout, slots),
+                    progressDeadline(rollout)).flatMap(Optional::stream).map(Told::new).forEach(told::add);
+        }
+        return told;
+    }
+
+    private Optional<Waiting> canary(Rollout rollout) {
+        long until = rollout.getCanaryUntilClockMillis();
+        return until > nowMillis
+                ? Optional.of(new Waiting(Gate.CANARY, "canary, promoted if all of it stays good", until,
+                        pauses.canary(rollout)))
+                : Optional.empty();
     }
 
     /** What keeps the next slot from being begun although there is one; nothing if lanes are merely in work. */
-    private Optional<String> nextSlot(Service service, Rollout rollout, List<SlotView> slots) {
+    private Optional<Waiting> nextSlot(Service service, Rollout rollout, List<SlotView> slots) {
         if (slots.stream().noneMatch(SlotView::toBegin)) {
             return Optional.empty();
         }
@@ -112,32 +122,33 @@ public final class RolloutViews {
         if (inWork + delays.size() >= lanes(rollout, slots.size())) {
             return delays.stream()
                     .findFirst()
-                    .map(at -> "delay: " + TimeText.left(at - nowMillis) + " left until the next slot");
+                    .map(at -> Waiting.until(Gate.DELAY, "delay", at, nowMillis).and(" until the next slot"));
         }
         List<Slot> all = slots.stream().map(SlotView::slot).toList();
         return inWork == 0 && service.hasMaxUnavailable()
                 && new DisruptionBudget(state, service, all, nowMillis).left() <= 0
-                        ? Optional.of("max-unavailable: too many slots are out of service to begin another")
+                        ? Optional.of(new Waiting(Gate.MAX_UNAVAILABLE,
+                                "max-unavailable: too many slots are out of service to begin another"))
                         : Optional.empty();
     }
 
-    private Optional<String> watch(Rollout rollout, List<SlotView> slots) {
-        long left = rollout.getWatchUntilClockMillis() - nowMillis;
-        return slots.stream().noneMatch(SlotView::toMove) && left > 0
-                ? Optional.of("monitor: " + TimeText.left(left) + " left")
+    private Optional<Waiting> watch(Rollout rollout, List<SlotView> slots) {
+        long until = rollout.getWatchUntilClockMillis();
+        return slots.stream().noneMatch(SlotView::toMove) && until > nowMillis
+                ? Optional.of(Waiting.until(Gate.MONITOR, "monitor", until, nowMillis))
                 : Optional.empty();
     }
 
-    private Optional<String> progressDeadline(Rollout rollout) {
-        long left = rollout.getProgressDeadlineClockMillis() - nowMillis;
-        return rollout.getProgressDeadlineClockMillis() > 0 && left <= DEADLINE_NEAR_MILLIS
-                && rollout.getWatchUntilClockMillis() <= nowMillis
-                        ? Optional.of("progress-deadline: " + TimeText.left(left) + " left for a slot to get good")
-                        : Optional.empty();
+    private Optional<Waiting> progressDeadline(Rollout rollout) {
+        long until = rollout.getProgressDeadlineClockMillis();
+        return until > 0 && until - nowMillis <= DEADLINE_NEAR_MILLIS && rollout.getWatchUntilClockMillis() <= nowMillis
+                ? Optional.of(Waiting.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
+                        .and(" for a slot to get good"))
+                : Optional.empty();
     }
 
     /** Remaining slots, so many at a time, each with its start, gate and delay; then the watch. */
-    private OptionalLong estimateMillis(Service service, Rollout rollout, List<SlotView> slots) {
+    private OptionalLong estimateMillis(Rollout rollout, List<SlotView> slots) {
         if (!RolloutStates.underWay(rollout) || waitsForWord(rollout, slots.size())
                 || slots.stream().anyMatch(SlotView::stuck)) {
             return OptionalLong.empty();
@@ -148,7 +159,7 @@ public final class RolloutViews {
         }
         UpdateConfig policy = rollout.getPolicy();
         long minHealthy = MinHealthy.mostMillis(policy);
-        OptionalLong start = startMillis(service, rollout, minHealthy);
+        OptionalLong start = startMillis(state, rollout, minHealthy);
         if (start.isEmpty()) {
             return OptionalLong.empty();
         }
@@ -185,12 +196,12 @@ public final class RolloutViews {
                 .anyMatch(stage -> stage.slots() < slots && !passedByItself(stage, rollout.getPolicy()));
     }
 
-    private static boolean passedByItself(Stage stage, UpdateConfig policy) {
+    static boolean passedByItself(Stage stage, UpdateConfig policy) {
         return stage.cause() == PauseCause.PAUSE_CAUSE_CANARY && StateTime.millis(policy.getCanaryWait()) > 0;
     }
 
     /** As long as the slots of this rollout took so far, else as tasks of the service took lately. */
-    private OptionalLong startMillis(Service service, Rollout rollout, long minHealthyMillis) {
+    static OptionalLong startMillis(ClusterState state, Rollout rollout, long minHealthyMillis) {
         List<Long> taken = rollout.getSlotsList()
                 .stream()
                 .filter(slot -> slot.getGood() && slot.getStartedClockMillis() > 0)
@@ -199,7 +210,7 @@ public final class RolloutViews {
                 .sorted()
                 .toList();
         return taken.isEmpty()
-                ? RecentStarts.medianMillis(state, service.getId())
+                ? RecentStarts.medianMillis(state, rollout.getServiceId())
                 : OptionalLong.of(taken.get(taken.size() / 2));
     }
 

@@ -90,11 +90,9 @@ final class SlotCauses {
         if (TaskFate.waitsForRegistry(task)) {
             return Optional.of(new Cause.Failed(FailureWords.of(task), task, 0, 0));
         }
-        Optional<Task> before = failedBefore(task);
+        Optional<Task> before = failedBefore(state, task);
         if (TaskStates.running(task)) {
-            boolean steady = nowMillis - task.getStatus().getRunningClockMillis() >= STEADY_MILLIS;
-            return before.filter(_ -> !steady && task.getRestart().getInARow() >= LOOP)
-                    .map(failed -> failure(failed, task));
+            return before.filter(_ -> isUnsteady(task, nowMillis)).map(failed -> failure(failed, task));
         }
         if (before.isPresent()) {
             return before.map(failed -> failure(failed, task));
@@ -108,8 +106,14 @@ final class SlotCauses {
         return isSlow(task) ? Optional.of(new Cause.Slow(task)) : Optional.empty();
     }
 
+    /** Whether a task that runs may be just another turn of a crash loop. */
+    static boolean isUnsteady(Task task, long nowMillis) {
+        return task.getRestart().getInARow() >= LOOP
+                && nowMillis - task.getStatus().getRunningClockMillis() < STEADY_MILLIS;
+    }
+
     /** What went wrong before the restart that this task is. */
-    private Optional<Task> failedBefore(Task task) {
+    static Optional<Task> failedBefore(ClusterState state, Task task) {
         return task.hasRestart()
                 ? state.task(task.getPredecessorId()).filter(before -> switch (before.getStatus().getState()) {
                     case TASK_STATE_FAILED, TASK_STATE_REJECTED, TASK_STATE_COMPLETE -> true;

@@ -7,11 +7,14 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -22,7 +25,19 @@ import java.util.Optional;
 record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> fresh, boolean dirty,
         Optional<SlotProgress> progress, UpdateConfig policy, long nowMillis) {
 
-    static SlotView of(ClusterState state, Service service, CurrentSpec target, Slot slot,
+    /** Those of a service, by number. */
+    static List<SlotView> allOf(ClusterState state, Service service, Rollout rollout, long nowMillis) {
+        CurrentSpec target = new CurrentSpec(state, service);
+        Map<Integer, SlotProgress> progress = new HashMap<>();
+        rollout.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot));
+        return Slot.existingOf(state, service.getId())
+                .stream()
+                .map(slot -> of(state, service, target, slot, Optional.ofNullable(progress.get(slot.number())),
+                        rollout.getPolicy(), nowMillis))
+                .toList();
+    }
+
+    private static SlotView of(ClusterState state, Service service, CurrentSpec target, Slot slot,
             Optional<SlotProgress> progress, UpdateConfig policy, long nowMillis) {
         List<Task> wanted = slot.wanted();
         Optional<Task> fresh = wanted.stream()
@@ -56,7 +71,11 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> f
     }
 
     boolean inWork() {
-        return progress.filter(known -> begun(known) && known.getSettledClockMillis() == 0).isPresent();
+        return progress.filter(SlotView::hasLane).isPresent();
+    }
+
+    static boolean hasLane(SlotProgress known) {
+        return begun(known) && known.getSettledClockMillis() == 0;
     }
 
     /** It is to be replaced and has not been begun. */

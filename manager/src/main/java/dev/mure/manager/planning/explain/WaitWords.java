@@ -8,6 +8,7 @@ import dev.mure.manager.state.spec.TimeText;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Node;
+import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -30,46 +31,48 @@ final class WaitWords {
         this.troubles = new TaskTrouble(state);
     }
 
-    /** One line; empty if it waits for nothing. */
-    Optional<String> of(SlotView slot) {
-        Optional<String> line = slot.inWork()
-                ? Optional.of(work(slot) + deadline(slot))
+    /** Empty if it waits for nothing. */
+    Optional<Waiting> of(SlotView slot) {
+        Optional<Waiting> waiting = slot.inWork()
+                ? Optional.of(work(slot).and(deadline(slot)))
                 : retry(slot).or(() -> crashLoop(slot)).or(() -> givenUp(slot.slot()));
-        return line.map(what -> SlotName.of(state, slot.slot().tasks().getLast()) + " " + what);
+        return waiting.map(what -> what.of(SlotName.of(state, slot.slot().tasks().getLast())));
     }
 
-    private String work(SlotView slot) {
+    private Waiting work(SlotView slot) {
         return slot.fresh()
                 .map(task -> work(slot, task))
                 .or(() -> retry(slot))
                 .or(() -> crashLoop(slot))
-                .orElse("waits for its new task");
+                .orElseGet(() -> new Waiting(Gate.NODE, "waits for its new task"));
     }
 
-    private String work(SlotView slot, Task task) {
+    private Waiting work(SlotView slot, Task task) {
         String on = " on " + nodeName(task.getNodeId());
         TaskState seen = task.getStatus().getState();
+        String why = task.getStatus().getError().isEmpty() ? "" : ": " + task.getStatus().getError();
         if (TaskFate.unassigned(task)) {
-            String why = task.getStatus().getError();
-            return "waits for a node" + (why.isEmpty() ? "" : ": " + why);
+            return new Waiting(Gate.NODE, "waits for a node" + why);
         }
         if (TaskStates.before(seen, TaskState.TASK_STATE_READY)) {
-            String trouble = task.getStatus().getError();
-            return "is being prepared" + on + (trouble.isEmpty() ? "" : ": " + trouble);
+            return new Waiting(Gate.PREPARATION, "is being prepared" + on + why);
         }
         if (seen == TaskState.TASK_STATE_READY) {
-            return crashLoop(slot).orElseGet(() -> "is prepared" + on + waitsForOther(slot.slot(), task));
+            return crashLoop(slot).orElseGet(() -> waitsForOther(slot.slot(), task)
+                    .map(other -> new Waiting(Gate.OLD_TASK, "is prepared" + on + ", " + other))
+                    .orElseGet(() -> new Waiting(Gate.START, "is prepared" + on + ", about to start")));
         }
         if (!TaskStates.running(task)) {
-            return (troubles.isChecked(task) ? "waits for its health check" : "is starting") + on;
+            return troubles.isChecked(task)
+                    ? new Waiting(Gate.HEALTH_CHECK, "waits for its health check" + on)
+                    : new Waiting(Gate.START, "is starting" + on);
         }
-        long left = slot.goodAt(task) - nowMillis;
-        return left > 0
-                ? "runs" + on + ", min-healthy: " + TimeText.left(left) + " left"
-                : "runs" + on;
+        return slot.goodAt(task) > nowMillis
+                ? Waiting.until(Gate.MIN_HEALTHY, "runs" + on + ", min-healthy", slot.goodAt(task), nowMillis)
+                : new Waiting(Gate.MIN_HEALTHY, "runs" + on);
     }
 
-    private String waitsForOther(Slot slot, Task task) {
+    private Optional<String> waitsForOther(Slot slot, Task task) {
         boolean told = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING;
         Optional<Task> other = slot.others(task)
                 .stream()
@@ -77,20 +80,22 @@ final class WaitWords {
                 .findFirst();
         boolean startsBeside = told && task.getDesired().getStartAfterStopOf().isEmpty();
         if (other.isEmpty() || startsBeside) {
-            return ", about to start";
+            return Optional.empty();
         }
         String on = nodeName(other.get().getNodeId());
         if (TaskStates.wanted(other.get())) {
-            return ", waits until the old task on " + on + " may be stopped";
+            return Optional.of("waits until the old task on " + on + " may be stopped");
         }
         String late = HeldStops.whyLate(state, other.get());
-        return ", waits for the end of the old task on " + on + (late.isEmpty() ? "" : ", which " + late);
+        return Optional.of("waits for the end of the old task on " + on + (late.isEmpty() ? "" : ", which " + late));
     }
 
-    private Optional<String> retry(SlotView slot) {
-        return slot.progress().filter(known -> known.getRetryClockMillis() > nowMillis)
-                .map(known -> "failed" + failure(known) + "; tried again in "
-                        + TimeText.left(known.getRetryClockMillis() - nowMillis));
+    private Optional<Waiting> retry(SlotView slot) {
+        return slot.progress().filter(known -> known.getRetryClockMillis() > nowMillis).map(known -> {
+            String failed = "failed" + failure(known);
+            return new Waiting(Gate.RETRY, failed + "; until it is tried again", known.getRetryClockMillis(),
+                    failed + "; tried again in " + TimeText.left(known.getRetryClockMillis() - nowMillis));
+        });
     }
 
     private String failure(SlotProgress known) {
@@ -101,26 +106,28 @@ final class WaitWords {
                 .orElse("");
     }
 
-    private Optional<String> crashLoop(SlotView slot) {
+    private Optional<Waiting> crashLoop(SlotView slot) {
         return slot.fresh()
                 .filter(task -> task.getRestart().getInARow() >= CRASH_LOOP && !TaskStates.running(task))
-                .map(task -> TaskTrouble.crashLoop(task.getRestart().getInARow()) + nextTry(task)
-                        + Optional.of(troubles.of(task))
-                                .filter(why -> !why.isEmpty())
-                                .map(why -> " (" + why + ")")
-                                .orElse(""));
+                .map(this::crashLoop);
+    }
+
+    private Waiting crashLoop(Task task) {
+        String loop = TaskTrouble.crashLoop(task.getRestart().getInARow());
+        String why = troubles.of(task).isEmpty() ? "" : " (" + troubles.of(task) + ")";
+        long next = RestartPause.endMillis(state, task);
+        return next > nowMillis
+                ? new Waiting(Gate.RETRY, loop + why + "; until it is tried again", next,
+                        loop + ", next in " + TimeText.left(next - nowMillis) + why)
+                : new Waiting(Gate.RETRY, loop + why);
     }
 
     /** Nothing runs, and nothing will. */
-    private Optional<String> givenUp(Slot slot) {
+    private Optional<Waiting> givenUp(Slot slot) {
         return slot.wanted().isEmpty()
-                ? slot.last().map(troubles::of).filter(why -> !why.isEmpty()).map(why -> "ended: " + why)
+                ? slot.last().map(troubles::of).filter(why -> !why.isEmpty())
+                        .map(why -> new Waiting(Gate.GIVEN_UP, "ended: " + why))
                 : Optional.empty();
-    }
-
-    private String nextTry(Task task) {
-        long left = RestartPause.endMillis(state, task) - nowMillis;
-        return left > 0 ? ", next in " + TimeText.left(left) : "";
     }
 
     private String deadline(SlotView slot) {

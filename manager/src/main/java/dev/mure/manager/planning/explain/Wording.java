@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Puts findings into words: all of them here, but for what to do next ({@link NextStep}) and what lists say as well. */
@@ -33,12 +34,14 @@ final class Wording {
     private final long nowMillis;
     private final TaskTrouble troubles;
     private final NextStep steps;
+    private final Origins origins;
 
-    Wording(ClusterState state, long nowMillis) {
+    Wording(ClusterState state, long nowMillis, Origins origins) {
         this.state = state;
         this.nowMillis = nowMillis;
         this.troubles = new TaskTrouble(state);
         this.steps = new NextStep(state);
+        this.origins = origins;
     }
 
     Explanation of(Finding finding) {
@@ -54,7 +57,11 @@ final class Wording {
                 .addAllDetails(shortened(details(cause)))
                 .addAllLastOutput(lastOutput(cause))
                 .setStep(step.words())
-                .setCommand(step.command());
+                .setCommand(step.command())
+                .setUrgency(finding.urgency())
+                .addAllFollowsFrom(origins.of(cause));
+        origins.since(cause).ifPresent(words::setSince);
+        step.action().ifPresent(words::setAction);
         if (cause instanceof Cause.Failed failed && failed.nextMillis() > nowMillis) {
             words.setNextTry(Durations.fromMillis(failed.nextMillis() - nowMillis));
         }
@@ -115,10 +122,9 @@ final class Wording {
                     : String.join(", ", shortened(tasks.stream().map(task -> SlotName.of(state, task)).toList()))));
             case Cause.AvoidedNode(Node _, var _, Task failed) ->
                     List.of(SlotName.of(state, failed) + ": " + failed.getStatus().getError());
-            case Cause.Unplaced(Trouble _, Task _, var refusing) -> refusing.stream()
-                    .sorted(Comparator.comparing(refused -> refused.node().getName()))
-                    .map(this::refusal)
-                    .toList();
+            case Cause.Unplaced(Trouble _, Task _, var refusing) -> shortened(
+                    refusing.stream().sorted(Comparator.comparing(refused -> refused.node().getName())).toList(),
+                    this::refusal);
             case Cause.Failed(Trouble trouble, Task task, int _, long _) -> tries(trouble, task);
             case Cause.GivenUp(Task task) -> tries(FailureWords.of(task), task);
             case Cause.Stopped(Trouble _, var _, var rollout) ->
@@ -150,12 +156,17 @@ final class Wording {
     }
 
     private static List<String> shortened(List<String> lines) {
-        if (lines.size() <= MOST_DETAILS) {
-            return lines;
+        return shortened(lines, line -> line);
+    }
+
+    /** Of hundreds only those are put into words that are shown. */
+    private static <T> List<String> shortened(List<T> all, Function<T, String> words) {
+        int shown = all.size() <= MOST_DETAILS ? all.size() : MOST_DETAILS - 1;
+        List<String> lines = new ArrayList<>(all.subList(0, shown).stream().map(words).toList());
+        if (shown < all.size()) {
+            lines.add("and " + (all.size() - shown) + " more");
         }
-        List<String> shown = new ArrayList<>(lines.subList(0, MOST_DETAILS - 1));
-        shown.add("and " + (lines.size() - shown.size()) + " more");
-        return shown;
+        return lines;
     }
 
     /** For example {@code n1: needs 64GiB of memory, 7.5GiB left}. */

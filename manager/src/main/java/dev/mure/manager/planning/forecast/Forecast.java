@@ -22,9 +22,10 @@ import java.util.function.BooleanSupplier;
  *        if it was not followed to its end
  * @param blockers what keeps slots from being replaced, one line each
  * @param slotsLeftOut slots that would be replaced after those of the waves, if it was not followed to its end
+ * @param slotsStaying slots that are not begun when it pauses after the steps that were asked for; the duration is until then
  */
 public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durationMillis, List<String> blockers,
-        int slotsLeftOut) {
+        int slotsLeftOut, int slotsStaying) {
 
     /** More decisions than that belong to a service so large that nobody reads the rest. */
     private static final int MAX_STEPS = 100_000;
@@ -47,7 +48,7 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
 
     /** Where a rollout stops by itself until somebody, or the time, has it go on. */
     public enum Pause {
-        NONE, CANARY, STAGE
+        NONE, CANARY, STAGE, STEP
     }
 
     /**
@@ -68,13 +69,12 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
      */
     public static Forecast of(ClusterState state, String serviceId, List<Mutation> update, long nowMillis,
             BooleanSupplier mayGoOn) {
-        VirtualCluster cluster =
-                new VirtualCluster(state, nowMillis, RecentStarts.medianMillis(state, serviceId).orElse(0));
+        VirtualCluster cluster = new VirtualCluster(state, nowMillis);
         cluster.begin(serviceId, update);
         return cluster.state()
                 .service(serviceId)
                 .map(wanted -> follow(state, wanted, cluster, mayGoOn))
-                .orElseGet(() -> new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0));
+                .orElseGet(() -> new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0, 0));
     }
 
     private static Forecast follow(ClusterState before, Service wanted, VirtualCluster cluster,
@@ -87,14 +87,19 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
             log.note(cluster.state());
             followed = steps < MAX_STEPS && mayGoOn.getAsBoolean();
         }
-        boolean completed = followed && leadsTo(wanted, cluster.state())
-                && cluster.state().rollout(wanted.getId()).filter(Forecast::completed).isPresent();
+        Optional<Rollout> end =
+                followed && leadsTo(wanted, cluster.state())
+                        ? cluster.state().rollout(wanted.getId())
+                        : Optional.empty();
+        boolean stepped = end.filter(rollout -> pauseOf(rollout) == Pause.STEP).isPresent();
+        boolean completed = stepped || end.filter(Forecast::completed).isPresent();
         return new Forecast(
                 log.waves(cluster.state()),
                 log.peakExtraTasks(),
                 completed ? OptionalLong.of(cluster.nowMillis() - beganMillis) : OptionalLong.empty(),
                 log.blockers(cluster.state()),
-                followed ? 0 : log.notBegun());
+                followed ? 0 : log.notBegun(),
+                stepped ? log.notBegun() : 0);
     }
 
     /** Makes one step; returns false if the service is at rest, or if it turns back. */
@@ -134,14 +139,18 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
 
     private static boolean pausedBetweenStages(Rollout rollout) {
         return RolloutStates.paused(rollout) && rollout.getCanaryUntilClockMillis() == 0
-                && pauseOf(rollout) != Pause.NONE;
+                && (pauseOf(rollout) == Pause.CANARY || pauseOf(rollout) == Pause.STAGE);
     }
 
     static Pause pauseOf(Rollout rollout) {
         if (rollout.getCanaryUntilClockMillis() > 0 || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY) {
             return Pause.CANARY;
         }
-        return rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE ? Pause.STAGE : Pause.NONE;
+        return switch (rollout.getPauseCause()) {
+            case PAUSE_CAUSE_STAGE -> Pause.STAGE;
+            case PAUSE_CAUSE_STEP -> Pause.STEP;
+            default -> Pause.NONE;
+        };
     }
 
     private static boolean completed(Rollout rollout) {

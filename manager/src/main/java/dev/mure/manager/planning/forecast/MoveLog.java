@@ -60,8 +60,12 @@ final class MoveLog {
         List<Slot> slots = Slot.existingOf(state, serviceId);
         noteMoves(state, new CurrentSpec(state, wanted), slots);
         noteWaiting(state);
-        int running = (int) state.tasksOfService(serviceId).stream().filter(TaskStates::running).count();
-        peakExtraTasks = Math.max(peakExtraTasks, running - slots.size());
+        // What was seen running on a node that is down counts for nothing, nor does a slot that is bound to it.
+        long running = state.tasksOfService(serviceId).stream().filter(task -> TaskFate.runs(state, task)).count();
+        long places = slots.stream()
+                .filter(slot -> slot.standing().filter(task -> TaskFate.lost(state, task)).isEmpty())
+                .count();
+        peakExtraTasks = Math.max(peakExtraTasks, (int) (running - places));
     }
 
     private void noteMoves(ClusterState state, CurrentSpec target, List<Slot> slots) {

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
+import java.util.function.ToLongFunction;
 
 /**
  * Agents with which everything goes well: what is to stop stops at once, and preparing and starting take half of a start each. A node
@@ -36,12 +37,13 @@ final class OptimisticAgents {
         }
     }
 
-    private final long startMillis;
+    private final ToLongFunction<String> startMillis;
     private final PriorityQueue<Motion> queue = new PriorityQueue<>();
     private final Map<String, Motion> underWay = new HashMap<>();
     private long motions;
 
-    OptimisticAgents(long startMillis) {
+    /** @param startMillis how long a start takes, by the id of the service */
+    OptimisticAgents(ToLongFunction<String> startMillis) {
         this.startMillis = startMillis;
     }
 
@@ -65,16 +67,17 @@ final class OptimisticAgents {
         if (next.isEmpty() || (known != null && known.to() == next.get())) {
             return;
         }
-        Motion motion = new Motion(nowMillis + duration(next.get()), motions++, task.getId(), task.getServiceId(),
+        Motion motion = new Motion(nowMillis + duration(task, next.get()), motions++, task.getId(), task.getServiceId(),
                 next.get());
         underWay.put(task.getId(), motion);
         queue.add(motion);
     }
 
-    private long duration(TaskState to) {
+    private long duration(Task task, TaskState to) {
+        long start = startMillis.applyAsLong(task.getServiceId());
         return switch (to) {
-            case TASK_STATE_READY -> startMillis / 2;
-            case TASK_STATE_RUNNING -> startMillis - startMillis / 2;
+            case TASK_STATE_READY -> start / 2;
+            case TASK_STATE_RUNNING -> start - start / 2;
             default -> 0;
         };
     }

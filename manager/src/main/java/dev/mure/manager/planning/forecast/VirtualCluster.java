@@ -13,7 +13,9 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
@@ -27,10 +29,12 @@ final class VirtualCluster {
     private long nowMillis;
     private long tasksMade;
 
-    VirtualCluster(ClusterState state, long nowMillis, long startMillis) {
+    VirtualCluster(ClusterState state, long nowMillis) {
         IdSource ids = () -> "forecast-" + ++tasksMade;
         this.planning = new PlanningRound(Planners.inOrder(ids));
-        this.agents = new OptimisticAgents(startMillis);
+        Map<String, Long> starts = new HashMap<>();
+        this.agents = new OptimisticAgents(
+                serviceId -> starts.computeIfAbsent(serviceId, id -> RecentStarts.medianMillis(state, id).orElse(0)));
         this.state = state;
         this.nowMillis = nowMillis;
     }
@@ -53,6 +57,12 @@ final class VirtualCluster {
         List<TimerKey> subjects = new ArrayList<>(List.of(TimerKey.service(serviceId)));
         state.tasksOfService(serviceId).forEach(task -> subjects.add(TimerKey.task(task.getId())));
         plan(apply(mutations).plus(Changes.due(subjects)));
+    }
+
+    /** The same for a node and the tasks on it. */
+    void beginAt(String nodeId, List<Mutation> mutations) {
+        agents.lookAtAll(state, nowMillis);
+        plan(apply(mutations).plus(Changes.due(List.of(TimerKey.node(nodeId)))));
     }
 
     /** Somebody decides something. */

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.PauseCause;
@@ -37,7 +38,7 @@ public final class RolloutControl {
     private RolloutControl() {}
 
     /** No new slot starts; slots whose old task was told to stop are finished. */
-    public static Outcome pause(ClusterState state, Service service) {
+    public static Outcome pause(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> known = state.rollout(service.getId());
         if (known.filter(RolloutStates::paused).isPresent()) {
             return changed(known.get(), rollout -> {
@@ -48,7 +49,8 @@ public final class RolloutControl {
         return underWay(service, known, "paused").<Outcome>map(Outcome.Refused::new)
                 .orElseGet(() -> changed(known.get(),
                         rollout -> {
-                            RolloutTransitions.pause(rollout, PauseCause.PAUSE_CAUSE_REQUEST, "by request");
+                            RolloutTransitions.pause(rollout, PauseCause.PAUSE_CAUSE_REQUEST, "by request",
+                                    StateTime.wallTime(state, nowMillis));
                             return rollout;
                         }));
     }

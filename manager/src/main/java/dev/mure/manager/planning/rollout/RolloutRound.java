@@ -1,12 +1,12 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.DisruptionBudget;
-import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterRoom;
@@ -21,7 +21,6 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.UpdateConfig.FailureAction;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -88,7 +87,7 @@ final class RolloutRound {
         moveOn(progress, plan);
         SlotMove.waitingOf(state, service, slots).forEach(move -> takeBackUnbegun(move, progress, plan));
         if (underWay(progress)) {
-            new Stages(policy, nowMillis).pauseOrPass(moves, progress).ifPresent(at -> wake(at, plan));
+            new Stages(policy, nowMillis).pauseOrPass(state, moves, progress).ifPresent(at -> wake(at, plan));
         }
         if (underWay(progress)) {
             handOut(progress, plan);
@@ -136,7 +135,8 @@ final class RolloutRound {
                 && !RolloutStates.rollback(rollout.buildPartial());
         Optional<Revision> target = back ? Rollback.target(state, service) : Optional.empty();
         if (target.isEmpty()) {
-            RolloutTransitions.pause(rollout, cause, back ? why + "; there is no stable revision to go back to" : why);
+            RolloutTransitions.pause(rollout, cause, back ? why + "; there is no stable revision to go back to" : why,
+                    StateTime.wallTime(state, nowMillis));
             return Optional.empty();
         }
         Service then = service.toBuilder().setRevision(target.get().getNumber()).build();
@@ -297,10 +297,7 @@ final class RolloutRound {
 
     // ---- lanes
 
-    /**
-     * Gives free lanes to slots: those that do not run first, then those that must leave their node anyway, then by number; those to be
-     * tried again come last. A stage that is not passed limits how many are begun.
-     */
+    /** Gives free lanes to the slots whose turn it is. A stage that is not passed limits how many are begun. */
     private void handOut(Progress progress, Plan.Draft plan) {
         long occupied = moves.stream().filter(move -> occupiesLane(move, progress)).count();
         long free = Math.min(policy.lanes() - occupied, new Stages(policy, nowMillis).left(progress));
@@ -324,18 +321,7 @@ final class RolloutRound {
     }
 
     private Stream<SlotMove> inOrder(List<SlotMove> due, Progress progress) {
-        return due.stream()
-                .sorted(Comparator
-                        .comparing((SlotMove move) -> progress.of(move.number())
-                                .filter(slot -> !slot.getFailedTaskId().isEmpty())
-                                .isPresent())
-                        .thenComparing(SlotMove::running)
-                        .thenComparing(move -> !mustLeave(move))
-                        .thenComparingInt(SlotMove::number));
-    }
-
-    private boolean mustLeave(SlotMove move) {
-        return move.serving().stream().anyMatch(task -> Eviction.due(state, task));
+        return due.stream().sorted(TurnOrder.of(state, progress));
     }
 
     private boolean occupiesLane(SlotMove move, Progress progress) {

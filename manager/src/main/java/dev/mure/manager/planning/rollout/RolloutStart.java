@@ -119,6 +119,7 @@ final class RolloutStart {
                 .setMessage(rollback ? "rollback in progress" : IN_PROGRESS)
                 .clearCompletedAt()
                 .clearPauseCause()
+                .clearPausedAt()
                 .build();
     }
 

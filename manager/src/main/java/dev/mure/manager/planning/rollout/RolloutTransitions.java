@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.ClusterState;
@@ -18,13 +19,14 @@ final class RolloutTransitions {
     private RolloutTransitions() {}
 
     /** Pauses it. */
-    static void pause(Rollout.Builder rollout, PauseCause cause, String why) {
+    static void pause(Rollout.Builder rollout, PauseCause cause, String why, Timestamp now) {
         boolean rollback = rollback(rollout);
         rollout.setState(rollback
                 ? RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED
                 : RolloutState.ROLLOUT_STATE_PAUSED)
                 .setMessage((rollback ? "rollback" : "update") + " paused " + why)
                 .setPauseCause(cause)
+                .setPausedAt(now)
                 .clearProgressDeadlineClockMillis()
                 .clearCanaryUntilClockMillis();
     }

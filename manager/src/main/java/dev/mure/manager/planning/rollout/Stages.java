@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import java.util.List;
@@ -32,7 +34,7 @@ final class Stages {
      *
      * @return when to look again, if it is watched until then
      */
-    OptionalLong pauseOrPass(List<SlotMove> moves, Progress progress) {
+    OptionalLong pauseOrPass(ClusterState state, List<SlotMove> moves, Progress progress) {
         Rollout.Builder rollout = progress.rollout();
         Optional<Stage> stage = next(rollout);
         boolean reached = stage.filter(next -> progress.begun() >= next.slots()).isPresent()
@@ -49,7 +51,8 @@ final class Stages {
         }
         PauseCause cause = stage.get().cause();
         if (cause != PauseCause.PAUSE_CAUSE_CANARY || policy.canaryWaitMillis() == 0) {
-            RolloutTransitions.pause(rollout, cause, words(cause, progress.begun(), rollout.getSlotsTotal()));
+            RolloutTransitions.pause(rollout, cause, words(cause, progress.begun(), rollout.getSlotsTotal()),
+                    StateTime.wallTime(state, nowMillis));
             return OptionalLong.empty();
         }
         long until = progress.lastSettledMillis() + policy.canaryWaitMillis();

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import dev.mure.v1.ConfigReference;
+import dev.mure.v1.Difference;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
@@ -21,20 +22,26 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** What differs between two specs, one line per field: {@code task.container.image: redis:3.0.6 -> redis:3.0.7}. */
+/** What differs between two specs, field by field: {@code task.container.image: redis:3.0.6 -> redis:3.0.7}. */
 public final class SpecDifference {
 
     private static final String NOTHING = "(none)";
     private static final int MAX_TEXT = 200;
 
-    private final List<String> lines = new ArrayList<>();
+    private final List<Difference> found = new ArrayList<>();
 
     private SpecDifference() {}
 
-    public static List<String> between(ServiceSpec before, ServiceSpec after) {
+    public static List<Difference> of(ServiceSpec before, ServiceSpec after) {
         SpecDifference difference = new SpecDifference();
         difference.compare("", before, after);
-        return List.copyOf(difference.lines);
+        return List.copyOf(difference.found);
+    }
+
+    /** For people. */
+    public static String line(Difference difference) {
+        return difference.getField() + ": " + (difference.hasBefore() ? difference.getBefore() : NOTHING) + " -> "
+                + (difference.hasAfter() ? difference.getAfter() : NOTHING);
     }
 
     private void compare(String path, Message before, Message after) {
@@ -94,7 +101,14 @@ public final class SpecDifference {
 
     private void add(String path, String before, String after) {
         if (!before.equals(after)) {
-            lines.add(oneLine(path) + ": " + oneLine(before) + " -> " + oneLine(after));
+            Difference.Builder difference = Difference.newBuilder().setField(oneLine(path));
+            if (!before.equals(NOTHING)) {
+                difference.setBefore(oneLine(before));
+            }
+            if (!after.equals(NOTHING)) {
+                difference.setAfter(oneLine(after));
+            }
+            found.add(difference.build());
         }
     }
 

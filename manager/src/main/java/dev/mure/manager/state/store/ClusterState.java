@@ -263,6 +263,18 @@ public final class ClusterState {
         return objects.equals(other.objects);
     }
 
+    /** Whether no node differs. Mostly that is the same table, and costs one look. */
+    public boolean hasNodesOf(ClusterState other) {
+        return nodes.equals(other.nodes);
+    }
+
+    /** Whether a service is untouched, with its revisions, its rollout and its tasks. Looks at no task, so it may say no in vain. */
+    public boolean hasServiceOf(ClusterState other, String serviceId) {
+        return tasks.sharesService(other.tasks, serviceId) && service(serviceId).equals(other.service(serviceId))
+                && rollout(serviceId).equals(other.rollout(serviceId))
+                && List.copyOf(revisionsOf(serviceId)).equals(List.copyOf(other.revisionsOf(serviceId)));
+    }
+
     /** The kept events of each transaction after that state index that has any, by index. */
     public SortedMap<Long, List<Event>> eventsAfter(long index) {
         return events.byIndex().tailMap(index, false);

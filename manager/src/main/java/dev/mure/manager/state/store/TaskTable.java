@@ -64,6 +64,12 @@ record TaskTable(TreePMap<String, Task> byId, Index<SlotKey> byService, Index<St
         return tasksAt(slot(serviceId, slot));
     }
 
+    /** Whether no task of the service was touched between the two: each change makes another set of its tasks. */
+    @SuppressWarnings("ReferenceEquality")
+    boolean sharesService(TaskTable other, String serviceId) {
+        return byService.sets().get(serviceId) == other.byService.sets().get(serviceId);
+    }
+
     /** By id. */
     List<Task> onNode(String nodeId) {
         return existing(byNode.get(nodeId));

@@ -3,6 +3,7 @@ package dev.mure.manager.doors.api;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.doors.control.ControlMethods;
 import dev.mure.manager.doors.control.ExplainCalls;
+import dev.mure.manager.doors.control.Forecasts;
 import dev.mure.manager.doors.control.StreamCalls;
 import dev.mure.manager.doors.control.arrival.ImportCalls;
 import dev.mure.manager.doors.control.event.EventWatches;
@@ -13,6 +14,7 @@ import dev.mure.manager.doors.control.node.NodeViews;
 import dev.mure.manager.doors.control.object.FileCalls;
 import dev.mure.manager.doors.control.object.NetworkCalls;
 import dev.mure.manager.doors.control.object.VolumeCalls;
+import dev.mure.manager.doors.control.overview.ClusterWatches;
 import dev.mure.manager.doors.control.service.ServiceCalls;
 import dev.mure.manager.doors.control.service.ServiceWatches;
 import dev.mure.manager.doors.control.stack.StackCalls;
@@ -102,6 +104,7 @@ public final class FakeManager implements AutoCloseable {
     public final LeaderReports reports;
     public final ServiceWatches watches;
     public final EventWatches events;
+    public final ClusterWatches overview;
     public final List<ServerServiceDefinition> services;
     private final ManagerChannels channels;
     private final GrpcDoor door;
@@ -215,7 +218,8 @@ public final class FakeManager implements AutoCloseable {
         };
         LeaderNews news = new LeaderNews();
         LeaderReads reads = new LeaderReads(decisions, readIndex, link, news, state, quorum, patience);
-        watches = new ServiceWatches(state, reads, 3);
+        watches = new ServiceWatches(state, reads, quorum, 3);
+        overview = new ClusterWatches(id, reads, leadership, quorum, Duration.ofMillis(20));
         events = new EventWatches(state, reads, InstantSource.system());
         AtomicInteger next = new AtomicInteger();
         IdSource ids = () -> "%025d".formatted(next.incrementAndGet());
@@ -262,19 +266,21 @@ public final class FakeManager implements AutoCloseable {
         LeaveSwarm leave = new LeaveSwarm(ReleaseManagerRequest.newBuilder().setClusterId(CLUSTER_ID).setNodeId(id)
                 .setRaftPeerId(id + "-1").build(), departure, decisions, state, link, quorum);
         AgentStreams streams = new AgentStreams(id, state, this::ask, ids);
+        Forecasts forecasts = new Forecasts(decisions);
         ServerServiceDefinition control = ControlMethods.of(decisions, reads,
-                new ServiceCalls(decisions, reads, ids, state::nowMillis, watches, this::ask),
+                new ServiceCalls(forecasts, reads, ids, state::nowMillis, watches, this::ask),
                 new StackCalls(decisions, reads, ids, state::nowMillis, this::ask),
                 new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state),
                 new UsageCalls(state, new UsageSurvey(state, this::ask, () -> state.nowMillis() * 1_000_000)),
                 new ImportCalls(ids, state::nowMillis),
-                new NodeCalls(decisions, new NodeViews(id, leadership, link, quorum), leadership, membership, leave),
+                new NodeCalls(decisions, forecasts, new NodeViews(id, leadership, link, quorum), leadership, membership,
+                        leave),
                 new SwarmCalls(reads, leadership, leave, new DescribeSwarm(link,
                         () -> GetSwarmStatusResponse.newBuilder().setClusterId("seen by " + id).build())),
                 new TrustCalls(decisions, state::nowMillis, new JoinTokens(id, new Random(1)),
                         new ClientCertificates(TRUST.random, InstantSource.system()),
                         new EncryptionKeys(() -> KEYS, new Random(2))),
-                new StreamCalls(state, streams), events,
+                new StreamCalls(state, streams), events, overview,
                 new ExplainCalls(reads, state::nowMillis, quorum));
         PeerService peer = new PeerService(decisions, state, readIndex, membership,
                 () -> KEYS, this::ask, routes);
@@ -339,6 +345,7 @@ public final class FakeManager implements AutoCloseable {
     public void close() {
         watches.close();
         events.close();
+        overview.close();
         door.close();
         channels.close();
     }

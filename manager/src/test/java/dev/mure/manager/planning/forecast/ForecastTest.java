@@ -172,6 +172,21 @@ class ForecastTest {
         assertThat(cluster.state()).isSameAs(before);
     }
 
+    @Test
+    void whatWasRunningOnADeadNodeIsNoExtraTask() {
+        Scenario cluster = running(3).nodeDown("n1").settleFor(6_000);
+        assertThat(update(cluster).peakExtraTasks()).isZero();
+        assertThat(update(cluster.policy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))).peakExtraTasks())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void norDoesItHideOneOfAGlobalService() {
+        Scenario cluster = Scenario.nodes(3).createGlobal("redis:1").settle().nodeDown("n1")
+                .policy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST));
+        assertThat(update(cluster).peakExtraTasks()).isEqualTo(1);
+    }
+
     private static Scenario running(int replicas) {
         return Scenario.nodes(3).create("redis:1", replicas).settle();
     }

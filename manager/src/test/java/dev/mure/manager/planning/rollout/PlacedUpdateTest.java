@@ -86,7 +86,7 @@ class PlacedUpdateTest {
     @Test
     void aMoveDuringAPauseMayLeadToWhereTheNewSpecWantsIt() {
         Scenario web = onN1().zone("n2", "b").update(only("node.labels.zone==b"));
-        web.steer(RolloutControl.pause(web.state(), web.service())).settle();
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now())).settle();
         assertThat(web.placement()).isEqualTo("1@n1");
         web.availability("n1", Node.Availability.DRAIN).settle();
         assertThat(web.placement()).isEqualTo("1@n2");

@@ -99,7 +99,7 @@ class RolloutOrderTest {
     @Test
     void aPauseFinishesTheSlotThatRunsTwice() {
         Scenario web = startFirst(3).update("v2").observe(1, READY);
-        web.steer(RolloutControl.pause(web.state(), web.service())).settleFor(10_000);
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now())).settleFor(10_000);
         assertThat(web.wanted()).isEqualTo("1 v2 running/running, 2 v1 running/running, 3 v1 running/running");
     }
 

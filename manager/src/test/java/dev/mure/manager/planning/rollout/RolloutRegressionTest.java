@@ -40,7 +40,7 @@ class RolloutRegressionTest {
     @Test
     void aPausedRolloutStartsNothingThatWasPreparedWhenItsPredecessorFails() {
         Scenario web = running(3).update("v2");
-        web.steer(RolloutControl.pause(web.state(), web.service()));
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.observe(web.oldest(2), FAILED).settleFor(10_000);
         assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
     }
@@ -50,7 +50,7 @@ class RolloutRegressionTest {
         Scenario web = Scenario.nodes(3)
                 .create("v1", 2)
                 .policy(update -> update.setOrder(Order.START_FIRST).setParallelism(Share.newBuilder().setCount(2)));
-        web.update("v2").steer(RolloutControl.pause(web.state(), web.service())).settle();
+        web.update("v2").steer(RolloutControl.pause(web.state(), web.service(), web.now())).settle();
         assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running");
     }
 
@@ -98,7 +98,7 @@ class RolloutRegressionTest {
         Scenario web = running(3).policy(update -> update.setOrder(Order.START_FIRST)
                 .setMinHealthy(Durations.fromSeconds(60))).update("v2");
         web.observe(1, READY).observe(1, RUNNING);
-        web.steer(RolloutControl.pause(web.state(), web.service()));
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.availability(web.oldest(1).getNodeId(), Node.Availability.DRAIN);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/running");
     }
@@ -111,7 +111,7 @@ class RolloutRegressionTest {
         web.update("v2").settle();
         assertThat(web.wanted()).contains("3 v1 running/running+v2 running/running");
         web.policy(update -> update.setParallelism(Share.newBuilder().setCount(1))).update("v2");
-        web.steer(RolloutControl.pause(web.state(), web.service()));
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.settleFor(11_000);
         assertThat(web.wanted()).isEqualTo("1 v2 running/running, 2 v2 running/running, 3 v2 running/running");
     }
@@ -130,7 +130,7 @@ class RolloutRegressionTest {
     @Test
     void noDeadlineRunsWhileItIsPaused() {
         Scenario web = running(3).update("v2").observe(1, READY);
-        web.steer(RolloutControl.pause(web.state(), web.service()));
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.settle();
         assertThat(web.rollout().getSlots(0).getGood()).isTrue();
         assertThat(web.rollout().getProgressDeadlineClockMillis()).isZero();
@@ -175,7 +175,7 @@ class RolloutRegressionTest {
     void anOldTaskThatIsBackWithItsNodeStopsThoughTheRolloutIsPaused() {
         Scenario web = running(2).update("v2");
         String node = web.oldest(1).getNodeId();
-        web.nodeDown(node).settle().steer(RolloutControl.pause(web.state(), web.service()));
+        web.nodeDown(node).settle().steer(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.settleFor(6_000).nodeBack(node).settle();
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 shutdown/shutdown, v2 running/running");
     }

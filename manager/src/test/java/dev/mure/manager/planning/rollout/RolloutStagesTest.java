@@ -118,7 +118,7 @@ class RolloutStagesTest {
     @Test
     void afterAPauseNoRunningTaskIsStopped() {
         Scenario web = updating(3, update -> update).observe(1, TaskState.TASK_STATE_READY);
-        web.steer(RolloutControl.pause(web.state(), web.service())).settleFor(30_000);
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now())).settleFor(30_000);
         assertThat(web.update()).isEqualTo("paused: update paused by request");
         assertThat(web.wanted()).as("the slot between two tasks is finished")
                 .isEqualTo("1 v2 running/running, 2 v1 running/running, 3 v1 running/running");
@@ -129,7 +129,7 @@ class RolloutStagesTest {
     @Test
     void aPauseBeforeTheFirstSwapLeavesEverythingAsItWas() {
         Scenario web = updating(3, update -> update);
-        web.steer(RolloutControl.pause(web.state(), web.service())).settleFor(30_000);
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now())).settleFor(30_000);
         assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
         assertThat(web.rollout().getSlotsList()).isEmpty();
     }
@@ -137,7 +137,7 @@ class RolloutStagesTest {
     @Test
     void aPausedRolloutHasNoDeadline() {
         Scenario web = updating(3, update -> update);
-        web.steer(RolloutControl.pause(web.state(), web.service())).pass(24 * 3_600_000).settle();
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now())).pass(24 * 3_600_000).settle();
         assertThat(web.update()).isEqualTo("paused: update paused by request");
         web.resume().settleFor(6_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
@@ -157,8 +157,9 @@ class RolloutStagesTest {
     @Test
     void whatIsNotUnderWayCannotBePausedAndSaysWhy() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle();
-        assertThat(RolloutControl.pause(web.state(), web.service())).isEqualTo(new RolloutControl.Outcome.Refused(
-                "service web has no rollout in progress that could be paused"));
+        assertThat(RolloutControl.pause(web.state(), web.service(), web.now()))
+                .isEqualTo(new RolloutControl.Outcome.Refused(
+                        "service web has no rollout in progress that could be paused"));
         assertThat(RolloutControl.resume(web.state(), web.service(), web.now()))
                 .isEqualTo(new RolloutControl.Outcome.Refused(
                         "service web has no paused rollout that could be resumed"));
@@ -169,7 +170,7 @@ class RolloutStagesTest {
     @Test
     void aStepBeginsSoManySlotsAndPauses() {
         Scenario web = updating(5, update -> update);
-        web.steer(RolloutControl.pause(web.state(), web.service()));
+        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.steer(RolloutControl.step(web.state(), web.service(), 2, web.now())).settleFor(10_000);
         assertThat(web.running("v2")).isEqualTo(2);
         assertThat(web.update()).isEqualTo("paused: update paused after the steps asked for, 2 of 5 tasks");

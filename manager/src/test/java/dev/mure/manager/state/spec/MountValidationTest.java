@@ -75,9 +75,10 @@ class MountValidationTest {
 
     @Test
     void aDifferenceReadsAsItIsTyped() throws Exception {
-        assertThat(SpecDifference.between(parse("image: 'db'"), parse(
+        assertThat(SpecDifference.of(parse("image: 'db'"), parse(
                 "image: 'db' mounts { type: VOLUME source: 'db' target: '/a' read_only: true volume_options { no_copy: true"
                         + " driver_config { options { key: 'type' value: 'nfs' } } } }")))
+                .map(SpecDifference::line)
                 .containsExactly("task.container.mounts: (none) -> "
                         + "type=volume,source=db,target=/a,readonly,volume-nocopy,volume-opt=type=nfs");
     }

@@ -72,12 +72,12 @@ class SpecDifferenceTest {
     @ParameterizedTest
     @MethodSource("changes")
     void saysWhatWasAndWhatWillBe(ServiceSpec after, String line) {
-        assertThat(SpecDifference.between(before(), after)).containsExactly(line);
+        assertThat(SpecDifference.of(before(), after)).map(SpecDifference::line).containsExactly(line);
     }
 
     @Test
     void equalSpecsDoNotDiffer() {
-        assertThat(SpecDifference.between(before(), before())).isEmpty();
+        assertThat(SpecDifference.of(before(), before())).isEmpty();
     }
 
     @Test
@@ -86,7 +86,7 @@ class SpecDifferenceTest {
         some.getTaskBuilder().getContainerBuilder().addEnv("A=1");
         ServiceSpec.Builder other = before().toBuilder();
         other.getTaskBuilder().getContainerBuilder().clearEnv().addEnv("A=1").addEnv("MODE=slow");
-        assertThat(SpecDifference.between(some.build(), other.build()))
+        assertThat(SpecDifference.of(some.build(), other.build())).map(SpecDifference::line)
                 .containsExactly("task.container.env: MODE=slow A=1 -> A=1 MODE=slow");
     }
 

@@ -3,6 +3,7 @@ package dev.mure.manager.doors.control.node;
 import dev.mure.manager.doors.api.KnownLeader;
 import dev.mure.manager.doors.api.Membership;
 import dev.mure.manager.doors.control.ControlMethods;
+import dev.mure.manager.doors.control.Forecasts;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.v1.ControlGrpc;
@@ -13,6 +14,7 @@ public final class NodeCalls implements ControlMethods.Subject {
     private final NodeViews views;
     private final NodeUpdates updates;
     private final RemoveNode removal;
+    private final NodePlans plans;
 
     /**
      * Those of one manager.
@@ -20,11 +22,13 @@ public final class NodeCalls implements ControlMethods.Subject {
      * @param membership for nodes that are removed or change their role
      * @param departure for a manager that is made a worker
      */
-    public NodeCalls(Decisions decisions, NodeViews views, KnownLeader leadership, Membership membership,
+    public NodeCalls(Decisions decisions, Forecasts forecasts, NodeViews views, KnownLeader leadership,
+            Membership membership,
             LeaveSwarm departure) {
         this.views = views;
         this.updates = new NodeUpdates(decisions, membership, departure);
         this.removal = new RemoveNode(decisions, membership, leadership);
+        this.plans = new NodePlans(forecasts);
     }
 
     @Override
@@ -32,6 +36,7 @@ public final class NodeCalls implements ControlMethods.Subject {
         methods.list(ControlGrpc.getListNodesMethod(), (request, state) -> views.list(state, request));
         methods.answer(ControlGrpc.getUpdateNodeMethod(),
                 request -> updates.update(request, LeaderForwarding.timeLeft()));
+        methods.answer(ControlGrpc.getPlanNodeUpdateMethod(), request -> plans.plan(request.getUpdate()));
         methods.answer(ControlGrpc.getRemoveNodeMethod(),
                 request -> removal.remove(request, LeaderForwarding.timeLeft()));
     }

@@ -45,7 +45,7 @@ record ControlRollout(ControlRolloutRequest request) implements Decision<Control
 
     private Outcome outcome(ClusterState pending, Service service, long nowMillis) throws Refusal {
         return switch (request.getActionCase()) {
-            case PAUSE -> RolloutControl.pause(pending, service);
+            case PAUSE -> RolloutControl.pause(pending, service, nowMillis);
             case RESUME -> RolloutControl.resume(pending, service, nowMillis);
             case STEP -> RolloutControl.step(pending, service, slots(request.getStep()), nowMillis);
             case PROMOTE -> RolloutControl.promote(pending, service, nowMillis);

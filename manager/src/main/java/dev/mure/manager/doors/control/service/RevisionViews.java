@@ -27,12 +27,23 @@ final class RevisionViews {
                 .collect(Collectors.groupingBy(Task::getRevision, Collectors.counting()));
         return Page.of(state.revisionsOf(service.getId()).stream(),
                 revision -> new Place(service.getName(), service.getId(), 0, revision.getNumber(), ""),
-                revision -> RevisionView.newBuilder()
+                revision -> changed(state, revision)
                         .setRevision(revision)
                         .setCurrent(revision.getNumber() == service.getRevision())
                         .setRollbackTarget(target.filter(number -> number == revision.getNumber()).isPresent())
                         .setRunningTasks(Math.toIntExact(running.getOrDefault(revision.getNumber(), 0L)))
                         .build(),
                 wanted);
+    }
+
+    private static RevisionView.Builder changed(ClusterState state, Revision revision) {
+        RevisionView.Builder view = RevisionView.newBuilder();
+        state.revisionsOf(revision.getServiceId())
+                .stream()
+                .filter(other -> other.getNumber() < revision.getNumber())
+                .reduce((older, newer) -> newer)
+                .ifPresent(previous -> view.setPrevious(previous.getNumber())
+                        .addAllChanges(UpdateDifferences.between(state, previous, revision)));
+        return view;
     }
 }

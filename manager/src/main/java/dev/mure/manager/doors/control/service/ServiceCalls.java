@@ -4,17 +4,14 @@ import dev.mure.manager.doors.api.AgentQuestions;
 import dev.mure.manager.doors.api.ClusterReads;
 import dev.mure.manager.doors.api.Page;
 import dev.mure.manager.doors.control.ControlMethods;
+import dev.mure.manager.doors.control.Forecasts;
 import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.GetServiceResponse;
-import dev.mure.v1.ListRolloutsResponse;
-import dev.mure.v1.RolloutView;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceView;
@@ -38,13 +35,13 @@ public final class ServiceCalls implements ControlMethods.Subject {
      * @param stateClock the state clock in milliseconds
      * @param agents of all managers
      */
-    public ServiceCalls(Decisions decisions, ClusterReads reads, IdSource ids, LongSupplier stateClock,
+    public ServiceCalls(Forecasts forecasts, ClusterReads reads, IdSource ids, LongSupplier stateClock,
             ServiceWatches watches, AgentQuestions agents) {
         this.ids = ids;
         this.stateClock = stateClock;
         this.watches = watches;
         this.images = new ImageChoices(reads, agents);
-        this.plans = new UpdatePlans(decisions, images);
+        this.plans = new UpdatePlans(forecasts, images);
     }
 
     @Override
@@ -56,24 +53,21 @@ public final class ServiceCalls implements ControlMethods.Subject {
         });
         methods.answer(ControlGrpc.getLookUpImageMethod(), images::lookUp);
         methods.write(ControlGrpc.getUpdateServiceMethod(), request -> new UpdateService(request, images.of(request)));
-        methods.answer(ControlGrpc.getPlanUpdateMethod(),
-                request -> plans.plan(request.getUpdate(), LeaderForwarding.timeLeft()));
+        methods.answer(ControlGrpc.getPlanUpdateMethod(), request -> plans.plan(request.getUpdate()));
+        methods.answer(ControlGrpc.getPlanRolloutMethod(), plans::plan);
         methods.write(ControlGrpc.getRollbackServiceMethod(), RollbackService::new);
         methods.write(ControlGrpc.getControlRolloutMethod(), ControlRollout::new);
         methods.write(ControlGrpc.getRemoveServiceMethod(), request -> new RemoveService(request.getService()));
         methods.read(ControlGrpc.getGetServiceMethod(),
                 (request, state) -> GetServiceResponse.newBuilder().setService(view(state, request)).build());
         methods.list(ControlGrpc.getListServicesMethod(), (request, state) -> new ServiceQuery(request).run(state));
-        methods.list(ControlGrpc.getListTasksMethod(), (request, state) -> new TaskQuery(request).run(state));
+        methods.list(ControlGrpc.getListTasksMethod(),
+                (request, state) -> new TaskQuery(request).run(state, stateClock.getAsLong()));
         methods.list(ControlGrpc.getListRevisionsMethod(), (request, state) -> RevisionViews.of(state,
                 Lookup.service(state, request.getService()),
                 new Page.Wanted(request.getPageSize(), request.getPageToken())));
-        methods.read(ControlGrpc.getListRolloutsMethod(), (request, state) -> {
-            long now = stateClock.getAsLong();
-            Page<RolloutView> page = new RolloutQuery(request).run(state, now);
-            return ListRolloutsResponse.newBuilder().addAllRollouts(page.elements()).setNextPageToken(page.next())
-                    .setClockMillis(now).build();
-        });
+        methods.list(ControlGrpc.getListRolloutsMethod(),
+                (request, state) -> new RolloutQuery(request).run(state, stateClock.getAsLong()));
         methods.add(ControlGrpc.getWatchServiceMethod(), ServerCalls.asyncServerStreamingCall(
                 (request, out) -> watches.open(request, (ServerCallStreamObserver<ServiceProgress>) out)));
     }

@@ -6,10 +6,11 @@ import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.planning.explain.ClosedPorts;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.planning.explain.TaskTrouble;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Cell;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -18,22 +19,12 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
-import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskView;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** What a user is shown of services and tasks, joined from the objects of one state. */
 public final class ServiceViews {
-
-    /** The live task that is furthest in desire, else the newest; tasks come oldest first, so ties go to the younger. */
-    private static final Comparator<Task> STANDS_FOR_SLOT = Comparator.<Task, Boolean>comparing(ServiceViews::live)
-            .thenComparingInt(task -> live(task) ? task.getDesired().getState().getNumber() : 0)
-            .thenComparingLong(task -> task.getMeta().getCreatedVersion());
 
     private final ClusterState state;
     private final TaskTrouble troubles;
@@ -113,7 +104,7 @@ public final class ServiceViews {
         return (int) state.tasksOfService(service.getId()).stream().filter(task -> TaskFate.runs(state, task)).count();
     }
 
-    TaskView task(Task task) {
+    TaskView task(Task task, Cell cell) {
         Optional<Service> service = state.service(task.getServiceId());
         return TaskView.newBuilder()
                 .setTask(task)
@@ -125,14 +116,16 @@ public final class ServiceViews {
                 .setGlobal(service.filter(Service::hasGlobal).isPresent())
                 .setTrouble(troubles.of(task))
                 .setLost(TaskFate.lost(state, task))
+                .setCell(cell)
                 .setUpToDate(service.filter(wanted -> new CurrentSpec(state, wanted).clean(task)).isPresent())
                 .build();
     }
 
     ServiceProgress progress(Service service, long nowMillis) {
+        TaskCells cells = new TaskCells(state, nowMillis);
         ServiceProgress.Builder progress = ServiceProgress.newBuilder()
                 .setService(service(service))
-                .addAllTasks(standing(service).stream().map(this::task).toList())
+                .addAllTasks(standing(service).stream().map(task -> task(task, cells.ofStanding(task))).toList())
                 .setIndex(state.index())
                 .setClockMillis(nowMillis);
         state.rollout(service.getId())
@@ -143,16 +136,6 @@ public final class ServiceViews {
 
     /** One task per slot, by slot; slots of which every task is to be removed have gone. */
     private List<Task> standing(Service service) {
-        Map<Integer, Task> bySlot = new TreeMap<>();
-        for (Task task : state.tasksOfService(service.getId())) {
-            if (task.getDesired().getState() != TaskState.TASK_STATE_REMOVE) {
-                bySlot.merge(task.getSlot(), task, (a, b) -> STANDS_FOR_SLOT.compare(a, b) > 0 ? a : b);
-            }
-        }
-        return new ArrayList<>(bySlot.values());
-    }
-
-    private static boolean live(Task task) {
-        return TaskStates.wanted(task) && !TaskStates.ended(task);
+        return Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.standing().stream()).toList();
     }
 }

@@ -1,16 +1,21 @@
 package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.api.AppliedState;
+import dev.mure.manager.doors.api.Freshness;
+import dev.mure.manager.doors.forwarding.Quorum;
 import dev.mure.manager.state.limits.Parts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.TaskView;
+import dev.mure.v1.WatchServiceRequest;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 /**
  * One client's watch of one service. Its thread sleeps until somebody wakes it (a change, a client that can take more, a cancelled
@@ -18,18 +23,26 @@ import java.util.concurrent.Semaphore;
  */
 final class ServiceWatch {
 
+    /** Between two messages with changes: nobody sees more. */
+    private static final Duration AT_LEAST = Duration.ofMillis(250);
+    /** So often who shows a service hears that somebody is there, and what time has changed. */
+    private static final Duration AT_MOST = Duration.ofSeconds(1);
+
     private final ServerCallStreamObserver<ServiceProgress> out;
+    /** Most tasks of a message; 0 = all in one. */
     private final int pageSize;
+    private final boolean onlyChanges;
     private final Semaphore wakes = new Semaphore(0);
     private volatile String serviceId = "";
     private volatile String serviceName = "";
     private volatile boolean cancelled;
     private volatile boolean stopped;
+    private volatile boolean heldBack;
 
-    /** @param pageSize most tasks of a message; 0 = all in one */
-    ServiceWatch(ServerCallStreamObserver<ServiceProgress> out, int pageSize) {
+    ServiceWatch(ServerCallStreamObserver<ServiceProgress> out, WatchServiceRequest request) {
         this.out = out;
-        this.pageSize = pageSize;
+        this.pageSize = request.getPageSize();
+        this.onlyChanges = request.getChanges();
     }
 
     /** Says what is watched; before {@link #run}. */
@@ -46,6 +59,13 @@ final class ServiceWatch {
         wakes.release();
     }
 
+    /** The client can take more. That is news only if something was held back: gRPC may say it after each message. */
+    void ready() {
+        if (heldBack) {
+            wake();
+        }
+    }
+
     void cancel() {
         cancelled = true;
         wake();
@@ -57,7 +77,7 @@ final class ServiceWatch {
         wake();
     }
 
-    void run(AppliedState applied) throws InterruptedException {
+    void run(AppliedState applied, Quorum quorum) throws InterruptedException {
         Optional<ServiceProgress> sent = Optional.empty();
         while (!cancelled) {
             if (stopped) {
@@ -65,7 +85,9 @@ final class ServiceWatch {
                         .asRuntimeException());
                 return;
             }
+            heldBack = true;
             if (out.isReady()) {
+                heldBack = false;
                 ClusterState state = applied.current();
                 Optional<Service> service = state.service(serviceId).filter(found -> !found.getRemoved());
                 if (service.isEmpty()) {
@@ -73,15 +95,32 @@ final class ServiceWatch {
                             .asRuntimeException());
                     return;
                 }
-                ServiceProgress progress = new ServiceViews(state).progress(service.get(), applied.nowMillis());
-                if (sent.isEmpty() || !sameContent(progress, sent.get())) {
-                    send(progress);
-                    sent = Optional.of(progress);
+                long now = applied.nowMillis();
+                if (onlyChanges) {
+                    ServiceProgress whole = ProgressChanges.whole(state, service.get(), now);
+                    send(Freshness.ofStream(quorum.leaderlessSince(), quorum.lost())
+                            .on(sent.map(known -> ProgressChanges.between(known, whole)).orElse(whole), state, now));
+                    sent = Optional.of(whole);
+                } else {
+                    ServiceProgress progress = new ServiceViews(state).progress(service.get(), now);
+                    if (sent.isEmpty() || !sameContent(progress, sent.get())) {
+                        send(progress);
+                        sent = Optional.of(progress);
+                    }
                 }
             }
-            wakes.acquire();
-            wakes.drainPermits();
+            awaitNews();
         }
+    }
+
+    private void awaitNews() throws InterruptedException {
+        if (onlyChanges) {
+            Thread.sleep(AT_LEAST);
+            var _ = wakes.tryAcquire(AT_MOST.minus(AT_LEAST).toMillis(), TimeUnit.MILLISECONDS);
+        } else {
+            wakes.acquire();
+        }
+        wakes.drainPermits();
     }
 
     private void send(ServiceProgress progress) {

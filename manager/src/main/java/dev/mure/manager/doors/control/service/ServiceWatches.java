@@ -6,6 +6,7 @@ import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.api.StreamThread;
 import dev.mure.manager.doors.control.Lookup;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
+import dev.mure.manager.doors.forwarding.Quorum;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
@@ -30,19 +31,21 @@ public final class ServiceWatches implements AutoCloseable {
 
     private final AppliedState state;
     private final ClusterReads reads;
+    private final Quorum quorum;
     private final int mostWatches;
     private final Set<ServiceWatch> watches = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
     private final AppliedState.Changes changes;
     private volatile boolean closed;
 
-    public ServiceWatches(AppliedState state, ClusterReads reads) {
-        this(state, reads, Limits.WATCHES);
+    public ServiceWatches(AppliedState state, ClusterReads reads, Quorum quorum) {
+        this(state, reads, quorum, Limits.WATCHES);
     }
 
-    public ServiceWatches(AppliedState state, ClusterReads reads, int mostWatches) {
+    public ServiceWatches(AppliedState state, ClusterReads reads, Quorum quorum, int mostWatches) {
         this.state = state;
         this.reads = reads;
+        this.quorum = quorum;
         this.mostWatches = mostWatches;
         changes =
                 state.subscribe("service watches", delta -> watches.stream().anyMatch(watch -> concerns(delta, watch)));
@@ -59,9 +62,9 @@ public final class ServiceWatches implements AutoCloseable {
                     .asRuntimeException());
             return;
         }
-        ServiceWatch watch = new ServiceWatch(out, request.getPageSize());
+        ServiceWatch watch = new ServiceWatch(out, request);
         // Both only wake: the caller's thread serves the call's events, so it must not be the one that waits.
-        out.setOnReadyHandler(watch::wake);
+        out.setOnReadyHandler(watch::ready);
         out.setOnCancelHandler(watch::cancel);
         Duration startLimit = LeaderForwarding.timeLeft();
         StreamThread.start("watch-" + request.getService(), () -> {
@@ -77,14 +80,14 @@ public final class ServiceWatches implements AutoCloseable {
     private void run(WatchServiceRequest request, ServiceWatch watch, Duration startLimit) {
         try {
             ClusterState start = request.getMinIndex() == 0
-                    ? reads.linearizable(startLimit)
+                    ? reads.read(request.getConsistency(), startLimit)
                     : state.awaitIndex(request.getMinIndex(), startLimit);
             watch.of(Lookup.service(start, request.getService()));
             watches.add(watch);
             if (closed) {
                 watch.stop();
             }
-            watch.run(state);
+            watch.run(state, quorum);
         } catch (Refusal e) {
             watch.fail(Statuses.of(e));
         } catch (TimeoutException e) {
@@ -115,8 +118,9 @@ public final class ServiceWatches implements AutoCloseable {
         }
     }
 
+    /** A task is lost with its node, without a change of its own. */
     private static boolean concerns(StateDelta delta, ServiceWatch watch) {
-        return delta.restored() || delta.services().contains(watch.serviceId());
+        return delta.restored() || !delta.nodes().isEmpty() || delta.services().contains(watch.serviceId());
     }
 
     /** Watches that are open. */

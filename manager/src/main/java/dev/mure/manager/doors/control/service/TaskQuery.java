@@ -3,6 +3,7 @@ package dev.mure.manager.doors.control.service;
 import dev.mure.manager.doors.api.Page;
 import dev.mure.manager.doors.api.Place;
 import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ListTasksRequest;
@@ -18,20 +19,21 @@ import java.util.stream.Stream;
 /** Which tasks a client wants to see: by service, then slot, the newest first. */
 record TaskQuery(ListTasksRequest request) {
 
-    Page<TaskView> run(ClusterState state) throws Refusal {
+    Page<TaskView> run(ClusterState state, long nowMillis) throws Refusal {
         ServiceViews views = new ServiceViews(state);
+        TaskCells cells = new TaskCells(state, nowMillis);
         return Page.of(services(state).flatMap(service -> state.tasksOfService(service.id())
                 .stream()
                 .filter(task -> matches(state, task))
                 .map(task -> new Listed(service.task(task), task))), Listed::place,
-                listed -> view(state, views, listed.task),
+                listed -> withSpec(state, views.task(listed.task, cells.of(listed.task))),
                 new Page.Wanted(request.getPageSize(), request.getPageToken()));
     }
 
     private record Listed(Place place, Task task) {}
 
-    private TaskView view(ClusterState state, ServiceViews views, Task task) {
-        TaskView view = views.task(task);
+    private TaskView withSpec(ClusterState state, TaskView view) {
+        Task task = view.getTask();
         return request.getWithSpec()
                 ? state.revision(task.getServiceId(), task.getRevision())
                         .map(revision -> view.toBuilder().setSpec(revision.getTask()).build())

@@ -1,12 +1,15 @@
 package dev.mure.manager.doors.control.trust;
 
+import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.control.ControlMethods;
 import dev.mure.manager.doors.enrolment.RootCertificates;
 import dev.mure.manager.doors.enrolment.RootViews;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.GetCallerResponse;
 import dev.mure.v1.GetRootResponse;
+import dev.mure.v1.OperatorRole;
 import java.util.function.LongSupplier;
 
 /** Who is let in, and the keys with which the cluster protects what it knows. */
@@ -36,6 +39,12 @@ public final class TrustCalls implements ControlMethods.Subject {
 
     @Override
     public void addTo(ControlMethods methods) {
+        methods.answer(ControlGrpc.getGetCallerMethod(), _ -> GetCallerResponse.newBuilder()
+                .setName(Caller.current().operator())
+                .setRole(Caller.current().kind() == Caller.Kind.READER
+                        ? OperatorRole.OPERATOR_ROLE_READ_ONLY
+                        : OperatorRole.OPERATOR_ROLE_ADMIN)
+                .build());
         methods.read(ControlGrpc.getGetJoinTokenMethod(), (request, state) -> tokens.token(state, request.getRole()));
         methods.write(ControlGrpc.getRotateJoinTokenMethod(), tokens::rotate);
         methods.read(ControlGrpc.getGetRootMethod(), (request, state) -> GetRootResponse.newBuilder()

@@ -1,0 +1,53 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Urgency;
+
+/** How much a trouble needs somebody. */
+final class Urgencies {
+
+    private Urgencies() {}
+
+    static Urgency of(Cause cause) {
+        return switch (cause) {
+            case Cause.ClosedNode _ ->
+                    cause.trouble() == Trouble.NODES_NOT_IN_USE ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
+            case Cause.Draining(var _, var tasks) -> tasks.stream()
+                    .flatMap(task -> task.behind().stream())
+                    .allMatch(behind -> of(behind) == Urgency.URGENCY_NOTE)
+                            ? Urgency.URGENCY_NOTE
+                            : Urgency.URGENCY_WAITS;
+            case Cause.Stopped(Trouble trouble, var _, var rollout) -> switch (trouble) {
+                case UPDATE_FAILED, UPDATE_STUCK -> Urgency.URGENCY_BROKEN;
+                default -> RolloutStates.underWay(rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS;
+            };
+            case Cause.Remains _ -> Urgency.URGENCY_WAITS;
+            case Cause.AvoidedNode _,Cause.Slow _ -> Urgency.URGENCY_NOTE;
+            case Cause.Leaderless _,Cause.RootOutOfTime _,Cause.SilentManager _,Cause.Detour _ ->
+                    Urgency.URGENCY_BROKEN;
+            case Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.Nowhere _ -> Urgency.URGENCY_BROKEN;
+            case Cause.Unplaced _,Cause.DataAway _,Cause.NodeAway _,Cause.Failed _,Cause.GivenUp _ ->
+                    Urgency.URGENCY_BROKEN;
+        };
+    }
+
+    /** Nothing is broken yet where a new task only waits while the old one serves, or a global service does without one of its nodes. */
+    static Urgency of(ClusterState state, Slot slot, Cause cause) {
+        return switch (cause) {
+            case Cause.Unplaced _,Cause.DataAway _ when serves(state, slot) -> Urgency.URGENCY_WAITS;
+            case Cause.Failed failed when failed.task().getStatus().getRegistryTrouble() && serves(state, slot) ->
+                    Urgency.URGENCY_NOTE;
+            case Cause.NodeAway(var task) when !task.getOnlyNodeId().isEmpty()
+                    && state.tasksOfService(task.getServiceId()).stream().anyMatch(one -> TaskFate.runs(state, one)) ->
+                    Urgency.URGENCY_NOTE;
+            default -> of(cause);
+        };
+    }
+
+    private static boolean serves(ClusterState state, Slot slot) {
+        return slot.wanted().stream().anyMatch(task -> TaskFate.runs(state, task));
+    }
+}

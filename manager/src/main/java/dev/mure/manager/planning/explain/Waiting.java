@@ -1,0 +1,39 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.state.spec.TimeText;
+import dev.mure.v1.RolloutWait;
+import dev.mure.v1.RolloutWait.Gate;
+
+/**
+ * One thing that a rollout waits for.
+ *
+ * @param words what holds as long as it waits
+ * @param untilMillis state time at which it ends; 0 if nobody knows
+ * @param line the same for people who read it at once: with the time that is left
+ */
+record Waiting(Gate gate, String words, long untilMillis, String line) {
+
+    /** Without a known end. */
+    Waiting(Gate gate, String words) {
+        this(gate, words, 0, words);
+    }
+
+    /** For example {@code monitor: 4s left}. */
+    static Waiting until(Gate gate, String words, long untilMillis, long nowMillis) {
+        return new Waiting(gate, words, untilMillis, words + ": " + TimeText.left(untilMillis - nowMillis) + " left");
+    }
+
+    /** With more words at the end of its line. */
+    Waiting and(String more) {
+        return new Waiting(gate, words, untilMillis, line + more);
+    }
+
+    /** As said of a slot. */
+    Waiting of(String slot) {
+        return new Waiting(gate, slot + ' ' + words, untilMillis, slot + ' ' + line);
+    }
+
+    RolloutWait.Builder data() {
+        return RolloutWait.newBuilder().setGate(gate).setWords(words).setUntilClockMillis(untilMillis);
+    }
+}

@@ -1,0 +1,118 @@
+package dev.mure.manager.planning.forecast;
+
+import dev.mure.manager.planning.Eviction;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.PlannedDeparture.Fate;
+import dev.mure.v1.Task;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+
+/**
+ * What would become of the tasks that have to leave a node, if nothing went wrong.
+ *
+ * @param durationMillis time until the last one that can leave has, and its successor runs; empty if it was not followed to its end
+ */
+public record NodeForecast(List<Departure> departures, OptionalLong durationMillis) {
+
+    /** Longer than anybody waits for a slot by default. Clocks of other things may tick for ever. */
+    private static final long STANDSTILL_MILLIS = 30 * 60_000;
+
+    public NodeForecast {
+        departures = List.copyOf(departures);
+    }
+
+    /**
+     * What becomes of one task.
+     *
+     * @param toNodeId where its successor runs; empty unless it moves
+     * @param reason why it stays or is stranded; empty otherwise
+     */
+    public record Departure(Task task, Fate fate, String toNodeId, String reason) {
+
+        private boolean isDone() {
+            return fate == Fate.MOVES || fate == Fate.ENDS;
+        }
+    }
+
+    /**
+     * Runs the planners ahead until these tasks have left, or nothing goes on any more.
+     *
+     * @param update what is to be decided first
+     * @param mayGoOn asked before each step; when it says no, the fate of those whose turn has not come stays open
+     */
+    public static NodeForecast of(ClusterState state, String nodeId, List<Mutation> update, long nowMillis,
+            BooleanSupplier mayGoOn) {
+        VirtualCluster cluster = new VirtualCluster(state, nowMillis);
+        cluster.beginAt(nodeId, update);
+        List<Task> leaving = state.tasksOnNode(nodeId)
+                .stream()
+                .filter(task -> TaskFate.serves(state, task) && Eviction.due(cluster.state(), task))
+                .toList();
+        List<Task> open = new ArrayList<>(leaving);
+        long lastMillis = nowMillis;
+        boolean followed = true;
+        while (followed && !open.isEmpty() && cluster.nowMillis() - lastMillis < STANDSTILL_MILLIS && cluster.step()) {
+            if (open.removeIf(task -> departure(cluster.state(), task).isDone())) {
+                lastMillis = cluster.nowMillis();
+            }
+            followed = open.isEmpty() || mayGoOn.getAsBoolean();
+        }
+        ClusterState end = cluster.state();
+        return followed
+                ? new NodeForecast(leaving.stream().map(task -> departure(end, task)).toList(),
+                        OptionalLong.of(lastMillis - nowMillis))
+                : new NodeForecast(leaving.stream().map(task -> soFar(end, task)).toList(), OptionalLong.empty());
+    }
+
+    /** On the way. A successor that has got its node will run there, for all goes well. */
+    private static Departure soFar(ClusterState state, Task task) {
+        Departure found = departure(state, task);
+        List<Task> successors = successors(state, task);
+        return found.isDone() || refusal(successors).isPresent()
+                ? found
+                : successors.stream()
+                        .filter(next -> !TaskFate.unassigned(next))
+                        .findFirst()
+                        .map(next -> new Departure(task, Fate.MOVES, next.getNodeId(), ""))
+                        .orElseGet(() -> new Departure(task, Fate.FATE_UNSPECIFIED, "", ""));
+    }
+
+    /** If it stayed as it is in that state. */
+    private static Departure departure(ClusterState state, Task task) {
+        List<Task> successors = successors(state, task);
+        Optional<String> refusal = refusal(successors);
+        if (state.task(task.getId()).filter(TaskStates::live).isPresent()) {
+            return new Departure(task, Fate.STAYS, "",
+                    refusal.orElse("its service can't spare it while others of its tasks don't run or don't move"));
+        }
+        if (!task.getOnlyNodeId().isEmpty() || successors.isEmpty()) {
+            return new Departure(task, Fate.ENDS, "", "");
+        }
+        return successors.stream()
+                .filter(TaskStates::running)
+                .findFirst()
+                .map(next -> new Departure(task, Fate.MOVES, next.getNodeId(), ""))
+                .orElseGet(
+                        () -> new Departure(task, Fate.STRANDED, "", refusal.orElse("its successor does not start")));
+    }
+
+    private static List<Task> successors(ClusterState state, Task task) {
+        return Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
+                .others(task)
+                .stream()
+                .filter(other -> TaskFate.holds(state, other))
+                .toList();
+    }
+
+    private static Optional<String> refusal(List<Task> successors) {
+        return successors.stream().map(next -> next.getStatus().getError()).filter(why -> !why.isEmpty()).findFirst();
+    }
+}

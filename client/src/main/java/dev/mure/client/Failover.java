@@ -118,13 +118,17 @@ record Failover(Managers managers, Duration patience, boolean repeats) {
             Opened<R> stream = open(method, rest, manager, end);
             try (Manager.Answers<R> answers = stream.answers()) {
                 R answer = stream.first();
+                Deadline quiet = in(QUIET);
                 while (true) {
                     if (answer == null || enough.test(answer)) {
                         return Optional.ofNullable(answer);
                     }
                     rest = Watches.after(rest, answer);
+                    if (!Watches.isStale(answer)) {
+                        quiet = in(QUIET);
+                    }
                     try {
-                        answer = answers.next(resumes ? end.minimum(in(QUIET)) : end);
+                        answer = answers.next(resumes ? end.minimum(quiet) : end);
                     } catch (StatusRuntimeException e) {
                         if (!resumes || !Failures.mayPass(e) || end.isExpired()) {
                             throw e;

@@ -17,6 +17,8 @@ import dev.mure.v1.ServiceView;
 import dev.mure.v1.TaskView;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.WatchClusterRequest;
+import dev.mure.v1.WatchClusterResponse;
 import dev.mure.v1.WatchEventsRequest;
 import dev.mure.v1.WatchServiceRequest;
 import io.grpc.Channel;
@@ -200,6 +202,23 @@ public final class MureClient implements AutoCloseable {
         return failover.read(ControlGrpc.getWatchServiceMethod(), request, Failover.in(limit), until)
                 .orElseThrow(() -> Status.NOT_FOUND.withDescription("service " + request.getService() + " was removed")
                         .asRuntimeException());
+    }
+
+    /**
+     * Looks at all services and nodes, now and about once a second. Each look is whole, ordered by name; while no manager knows a leader it
+     * says {@code stale}. DEADLINE_EXCEEDED after the limit.
+     *
+     * @return what the condition first held for
+     */
+    public WatchClusterResponse followCluster(Duration limit, Predicate<WatchClusterResponse> until) {
+        ClusterPicture picture = new ClusterPicture();
+        return failover.read(ControlGrpc.getWatchClusterMethod(), WatchClusterRequest.getDefaultInstance(),
+                Failover.in(limit), changes -> {
+                    picture.add(changes);
+                    return !changes.getMore() && until.test(picture.whole());
+                })
+                .map(last -> picture.whole())
+                .orElseThrow(() -> Status.UNAVAILABLE.withDescription("the watch has ended").asRuntimeException());
     }
 
     /** Hands over events in their order, each once. Returns at the request's {@code until}; without one it goes on until it is cancelled. */

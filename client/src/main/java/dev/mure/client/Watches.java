@@ -1,17 +1,26 @@
 package dev.mure.client;
 
 import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.WatchClusterRequest;
+import dev.mure.v1.WatchClusterResponse;
 import dev.mure.v1.WatchEventsRequest;
 import dev.mure.v1.WatchEventsResponse;
 import dev.mure.v1.WatchServiceRequest;
 
-/** The streams that any manager can go on with, by the state index. */
+/** The streams that any manager can go on with: by the state index, or with the whole picture anew. */
 final class Watches {
 
     private Watches() {}
 
     static boolean isOne(Object request) {
-        return request instanceof WatchServiceRequest || request instanceof WatchEventsRequest;
+        return request instanceof WatchServiceRequest || request instanceof WatchEventsRequest
+                || request instanceof WatchClusterRequest;
+    }
+
+    /** Whether its manager says that it knows no leader: another one may. */
+    static boolean isStale(Object answer) {
+        return (answer instanceof WatchClusterResponse cluster && cluster.getStale())
+                || (answer instanceof ServiceProgress progress && progress.getStale());
     }
 
     /** The request for what comes after that answer. */

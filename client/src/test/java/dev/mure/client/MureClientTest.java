@@ -16,7 +16,9 @@ import dev.mure.v1.RequestId;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceSummary;
 import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.WatchClusterResponse;
 import dev.mure.v1.WatchEventsRequest;
 import dev.mure.v1.WatchEventsResponse;
 import dev.mure.v1.WatchServiceRequest;
@@ -172,6 +174,28 @@ class MureClientTest {
         assertThat(client.control().watchEvents(WatchEventsRequest.getDefaultInstance())).toIterable()
                 .containsExactly(event(5), event(6));
         assertThat(second.requests).containsExactly(WatchEventsRequest.newBuilder().setAfterIndex(5).build());
+    }
+
+    private static WatchClusterResponse.Builder services(boolean whole, String... names) {
+        WatchClusterResponse.Builder message = WatchClusterResponse.newBuilder().setWhole(whole);
+        List.of(names).forEach(name -> message.addServicesBuilder().setId("id-" + name).setName(name));
+        return message;
+    }
+
+    @Test
+    void keepsThePictureOfTheClusterAndBeginsAnewAtTheNextManager() {
+        MureClient client = client(
+                new ScriptedManager("m1", services(true, "db").setMore(true).build(), services(false, "web").build(),
+                        services(false, "api").addRemovedServiceIds("id-db").build()),
+                new ScriptedManager("m2", services(true, "web").build()));
+        List<List<String>> seen = new ArrayList<>();
+
+        client.followCluster(LIMIT, cluster -> {
+            seen.add(cluster.getServicesList().stream().map(ServiceSummary::getName).toList());
+            return seen.size() == 3;
+        });
+
+        assertThat(seen).containsExactly(List.of("db", "web"), List.of("api", "web"), List.of("web"));
     }
 
     @Test

@@ -8,9 +8,12 @@ import dev.mure.client.RolloutEnd;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
+import dev.mure.v1.ManagerSummary;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceSummary;
 import dev.mure.v1.ServiceView;
+import dev.mure.v1.WatchClusterResponse;
 import dev.mure.v1.WatchEventsRequest;
 import dev.mure.v1.WatchEventsResponse;
 import java.nio.file.Path;
@@ -18,9 +21,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +84,29 @@ class MureClientIT {
             List<Event> kept = new ArrayList<>();
             mure.followEvents(ofService.toBuilder().setUntil(events.getLast().getAt()).build(), kept::add);
             assertThat(events).hasSizeGreaterThan(2).isEqualTo(kept);
+        }
+    }
+
+    @Test
+    void followsTheClusterThroughAKilledLeader() {
+        ManagerNode leader = SHARED.get().awaitLeader();
+        try (MureClient mure = client("ports", leader)) {
+            String id = mure.create(Specs.service("glance", "redis:3.0.6", 2));
+            Predicate<WatchClusterResponse> runs = cluster -> cluster.getServicesList().stream()
+                    .anyMatch(service -> service.getId().equals(id) && service.getCells().getRuns() == 2);
+            assertThat(mure.followCluster(LIMIT, runs).getCluster().getManagersList())
+                    .allMatch(manager -> manager.getLeader() == manager.getSelf());
+
+            WatchClusterResponse after = mure.followCluster(LIMIT, cluster -> {
+                leader.process().kill();
+                List<ManagerSummary> managers = cluster.getCluster().getManagersList();
+                return !cluster.getStale() && managers.stream().anyMatch(manager -> !manager.getReachable())
+                        && managers.stream().anyMatch(manager -> manager.getLeader() && manager.getReachable());
+            });
+
+            assertThat(after.getServicesList()).extracting(ServiceSummary::getId).contains(id);
+            assertThat(after.getCluster().getBroken()).isPositive();
+            mure.remove(id);
         }
     }
 

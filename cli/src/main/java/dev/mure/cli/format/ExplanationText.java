@@ -4,7 +4,9 @@ import dev.mure.docker.DockerText;
 import dev.mure.node.template.Document;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Explanation;
+import dev.mure.v1.Origin;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -54,7 +56,25 @@ public final class ExplanationText {
                 .put("LastOutput", List.copyOf(explanation.getLastOutputList()))
                 .put("NextTry", explanation.hasNextTry() ? DockerText.of(explanation.getNextTry()) : Duration.ZERO)
                 .put("Step", explanation.getStep())
-                .put("Command", explanation.getCommand());
+                .put("Command", explanation.getCommand())
+                .put("Urgency", switch (explanation.getUrgency()) {
+                    case URGENCY_BROKEN -> "broken";
+                    case URGENCY_WAITS -> "waits";
+                    case URGENCY_NOTE -> "note";
+                    case URGENCY_UNSPECIFIED, UNRECOGNIZED -> "";
+                })
+                .put("Since", explanation.hasSince()
+                        ? Instant.ofEpochSecond(explanation.getSince().getSeconds()).toString()
+                        : "")
+                .put("FollowsFrom", origins(explanation));
+    }
+
+    private static List<String> origins(Explanation explanation) {
+        List<String> origins = new ArrayList<>();
+        for (Origin origin : explanation.getFollowsFromList()) {
+            origins.add(origin.getWords());
+        }
+        return origins;
     }
 
     private static long seconds(Explanation explanation) {

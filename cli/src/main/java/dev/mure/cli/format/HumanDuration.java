@@ -1,5 +1,6 @@
 package dev.mure.cli.format;
 
+import dev.mure.node.template.GoDuration;
 import java.time.Duration;
 
 /** Durations in words, with Docker's steps: {@code 11 seconds}, {@code About a minute}, {@code 2 weeks}. */
@@ -49,5 +50,10 @@ public final class HumanDuration {
     public static String ago(Duration duration) {
         String text = print(duration);
         return Character.toLowerCase(text.charAt(0)) + text.substring(1) + " ago";
+    }
+
+    /** An estimate: to whole seconds, but never to none. */
+    public static String about(Duration duration) {
+        return "about " + GoDuration.print(Duration.ofSeconds(Math.max(1, duration.plusMillis(500).toSeconds())));
     }
 }

@@ -11,6 +11,8 @@ import dev.mure.cli.process.WrongUsage;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
+import dev.mure.v1.PlanNodeUpdateRequest;
+import dev.mure.v1.PlanNodeUpdateResponse;
 import dev.mure.v1.UpdateNodeRequest;
 import dev.mure.v1.UpdateNodeResponse;
 import java.util.List;
@@ -27,6 +29,8 @@ final class NodeUpdate implements Command {
                 .list("--label-add", "KEY=VALUE", "Add or change a label, to which constraints refer. May be repeated.")
                 .list("--label-rm", "KEY", "Remove a label. May be repeated.")
                 .value("--role", "ROLE", "worker or manager: as 'mure node demote' and 'mure node promote'.")
+                .flag("--plan", "Change nothing; print where the node's tasks would go and how long it would take. Ends"
+                        + " with 1 if one would find no other node.")
                 .flag("--wait",
                         "With --availability drain: wait until the node's tasks have left, and say what holds them up.")
                 .flag("-q", "--quiet", "With --wait: print no progress.")
@@ -37,7 +41,7 @@ final class NodeUpdate implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         String node = flags.onlyArgument("NODE");
-        if (!flags.hasOtherThan("--wait", "--quiet")) {
+        if (!flags.hasOtherThan("--wait", "--quiet", "--plan")) {
             throw new WrongUsage("nothing to change: give --availability, --label-add, --label-rm or --role");
         }
         UpdateNodeRequest.Builder request = UpdateNodeRequest.newBuilder().setNode(node)
@@ -64,6 +68,14 @@ final class NodeUpdate implements Command {
             });
         }
         VainRemovals vain = vainRemovals(invocation, node);
+        if (flags.isSet("--plan")) {
+            PlanNodeUpdateResponse plan = invocation.client()
+                    .call(PlanNodeUpdateRequest.newBuilder().setUpdate(request).build(),
+                            PlanNodeUpdateResponse.getDefaultInstance());
+            vain.tell(invocation);
+            invocation.out().append(NodePlanText.print(node, plan));
+            return NodePlanText.blocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
+        }
         int tasks = flags.isSet("--wait") ? DrainedNode.tasksOn(invocation, node) : 0;
         String id = invocation.client()
                 .call(request.setRequest(invocation.newRequest(0)).build(), UpdateNodeResponse.getDefaultInstance())

@@ -3,6 +3,7 @@ package dev.mure.cli.command.rollout;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.AbortRollout;
 import dev.mure.v1.ControlRolloutRequest;
@@ -13,15 +14,20 @@ import picocli.CommandLine.Model.CommandSpec;
 final class RolloutAbort implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("SERVICE", "Give a rollout up: go back to the newest stable revision.", "",
-                "Goes by the service's rollback policy; 'rollout watch' shows how.").build();
+        return FlagSpecs.command("[OPTIONS] SERVICE", "Give a rollout up: go back to the newest stable revision.", "",
+                "Goes by the service's rollback policy; 'rollout watch' shows how.")
+                .flag("--plan", RolloutPlan.HELP).build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         String service = invocation.flags().onlyArgument("SERVICE");
-        ControlRolloutResponse response = SteeringCommand.send(invocation, service,
-                ControlRolloutRequest.newBuilder().setAbort(AbortRollout.getDefaultInstance()));
+        ControlRolloutRequest.Builder abort =
+                ControlRolloutRequest.newBuilder().setAbort(AbortRollout.getDefaultInstance());
+        if (invocation.flags().isSet("--plan")) {
+            return SteeringCommand.plan(invocation, service, abort);
+        }
+        ControlRolloutResponse response = SteeringCommand.send(invocation, service, abort);
         invocation.out().append(service + " goes back to revision " + response.getRevision() + "\n");
         return ExitCode.OK;
     }

@@ -4,6 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.v1.ControlRolloutRequest;
@@ -17,7 +18,8 @@ final class RolloutStep implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("SERVICE [N]", "Replace N more tasks (1 unless given), then pause.").build();
+        return FlagSpecs.command("[OPTIONS] SERVICE [N]", "Replace N more tasks (1 unless given), then pause.")
+                .flag("--plan", RolloutPlan.HELP).build();
     }
 
     @Override
@@ -30,8 +32,12 @@ final class RolloutStep implements Command {
         if (slots == 0) {
             throw Flags.invalid("N", arguments.get(1), "a whole number from 1 to " + MAX_SLOTS);
         }
-        return SteeringCommand.steer(invocation, arguments.getFirst(),
-                ControlRolloutRequest.newBuilder().setStep(StepRollout.newBuilder().setSlots(slots)),
+        ControlRolloutRequest.Builder step =
+                ControlRolloutRequest.newBuilder().setStep(StepRollout.newBuilder().setSlots(slots));
+        if (invocation.flags().isSet("--plan")) {
+            return SteeringCommand.plan(invocation, arguments.getFirst(), step);
+        }
+        return SteeringCommand.steer(invocation, arguments.getFirst(), step,
                 "goes on for " + slots + (slots == 1 ? " task" : " tasks"));
     }
 }

@@ -3,10 +3,12 @@ package dev.mure.cli.command.rollout;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.ControlRolloutResponse;
 import dev.mure.v1.PauseRollout;
+import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.PromoteRollout;
 import dev.mure.v1.ResumeRollout;
 import picocli.CommandLine.Model.CommandSpec;
@@ -40,12 +42,24 @@ record SteeringCommand(String description, String details, ControlRolloutRequest
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("SERVICE", description, "", details).build();
+        return action.hasPause()
+                ? FlagSpecs.command("SERVICE", description, "", details).build()
+                : FlagSpecs.command("[OPTIONS] SERVICE", description, "", details).flag("--plan", RolloutPlan.HELP)
+                        .build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
-        return steer(invocation, invocation.flags().onlyArgument("SERVICE"), action.toBuilder(), done);
+        String service = invocation.flags().onlyArgument("SERVICE");
+        return !action.hasPause() && invocation.flags().isSet("--plan")
+                ? plan(invocation, service, action.toBuilder())
+                : steer(invocation, service, action.toBuilder(), done);
+    }
+
+    /** Says what the request would do. */
+    static ExitCode plan(Invocation invocation, String service, ControlRolloutRequest.Builder action) {
+        return RolloutPlan.show(invocation, service,
+                PlanRolloutRequest.newBuilder().setControl(action.setService(service)));
     }
 
     /**

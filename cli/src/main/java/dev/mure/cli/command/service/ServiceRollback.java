@@ -5,8 +5,10 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.following.Following;
+import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.Goal;
+import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.RollbackServiceResponse;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,6 +21,7 @@ final class ServiceRollback implements Command {
                 "Without --to it is the newest stable one with another spec than the current one: one whose rollout completed. Replicas,"
                         + " labels and policies stay as they are. Ends with 10 when it is paused, 12 when it fails.")
                 .value("--to", "REVISION", "Number of the revision to go to, of those that 'service history' lists.")
+                .flag("--plan", RolloutPlan.HELP)
                 .flag("-d", "--detach", "Do not wait until the service is as asked.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
@@ -31,14 +34,19 @@ final class ServiceRollback implements Command {
     }
 
     /**
-     * Takes a service back and follows that.
+     * Takes a service back and follows that; with {@code --plan} only says what that would do.
      *
      * @param toRevision 0 = the newest stable one with another spec than the current one
      */
     static ExitCode rollBack(Invocation invocation, String service, long toRevision) {
-        RollbackServiceResponse response = invocation.client().call(RollbackServiceRequest.newBuilder()
-                .setRequest(invocation.newRequest(0)).setService(service).setToRevision(toRevision).build(),
-                RollbackServiceResponse.getDefaultInstance());
+        RollbackServiceRequest.Builder request =
+                RollbackServiceRequest.newBuilder().setService(service).setToRevision(toRevision);
+        if (invocation.flags().isSet("--plan")) {
+            return RolloutPlan.show(invocation, service, PlanRolloutRequest.newBuilder().setRollback(request));
+        }
+        RollbackServiceResponse response = invocation.client()
+                .call(request.setRequest(invocation.newRequest(0)).build(),
+                        RollbackServiceResponse.getDefaultInstance());
         invocation.out().append(service).append('\n');
         if (response.getUnchanged()) {
             invocation.out().append("revision " + response.getRevision() + " runs already, nothing was changed\n");

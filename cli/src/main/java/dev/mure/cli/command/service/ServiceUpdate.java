@@ -6,6 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.command.following.Following;
+import dev.mure.cli.command.plan.PlanText;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.WrongUsage;
@@ -49,7 +50,7 @@ final class ServiceUpdate implements Command {
         Flags flags = invocation.flags();
         String service = flags.onlyArgument("SERVICE");
         if (flags.isSet("--rollback")) {
-            if (flags.hasOtherThan("--rollback", "--detach", "--quiet")) {
+            if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan")) {
                 throw new WrongUsage("other flags may not be combined with --rollback");
             }
             return ServiceRollback.rollBack(invocation, service, 0);

@@ -1,16 +1,15 @@
-package dev.mure.cli.command.service;
+package dev.mure.cli.command.plan;
 
+import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
 import dev.mure.docker.DockerText;
-import dev.mure.node.template.GoDuration;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;
-import java.time.Duration;
 import java.util.List;
 
 /** What an update would do, for people. */
-final class PlanText {
+public final class PlanText {
     private PlanText() {}
 
     /**
@@ -18,24 +17,32 @@ final class PlanText {
      *
      * @param service its name, for the names of its slots
      */
-    static String print(String service, PlanUpdateResponse plan) {
-        StringBuilder text = new StringBuilder();
-        text.append(switch (plan.getEffect()) {
+    public static String print(String service, PlanUpdateResponse plan) {
+        return switch (plan.getEffect()) {
             case NEW_REVISION -> "A new revision would be rolled out.\n";
             case SPEC_CHANGED -> "The service would change; no task would be replaced for it.\n";
             case RESUMED -> "Nothing would change; the paused rollout would be resumed.\n";
             case UNCHANGED -> "Nothing would change.\n";
             case UNRECOGNIZED -> "";
-        });
+        } + details(service, plan);
+    }
+
+    /** All but its first line. */
+    static String details(String service, PlanUpdateResponse plan) {
+        StringBuilder text = new StringBuilder();
         appendLines(text, "Differences:", plan.getDifferencesList());
         if (plan.getWavesCount() > 0) {
             text.append("\nWaves:\n").append(waves(service, plan.getWavesList()).print());
             if (plan.getSlotsLeftOut() > 0) {
                 text.append("and ").append(Integer.toUnsignedString(plan.getSlotsLeftOut())).append(" more slots\n");
             }
+            if (plan.getSlotsStaying() > 0) {
+                text.append(plan.getSlotsStaying()).append(" more would wait for the next step\n");
+            }
             text.append("\nExtra tasks at the peak: ").append(plan.getPeakExtraTasks()).append('\n');
             if (plan.hasEstimate()) {
-                text.append("Estimated time: about ").append(rounded(DockerText.of(plan.getEstimate()))).append('\n');
+                text.append("Estimated time: ").append(HumanDuration.about(DockerText.of(plan.getEstimate())))
+                        .append('\n');
             }
         }
         appendLines(text, "Blockers:", plan.getBlockersList());
@@ -69,10 +76,5 @@ final class PlanText {
         for (String line : lines) {
             text.append("  ").append(line.replace('\n', ' ')).append('\n');
         }
-    }
-
-    /** To whole seconds, but never to none. */
-    private static String rounded(Duration duration) {
-        return GoDuration.print(Duration.ofSeconds(Math.max(1, duration.plusMillis(500).toSeconds())));
     }
 }

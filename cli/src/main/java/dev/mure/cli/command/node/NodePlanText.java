@@ -1,0 +1,50 @@
+package dev.mure.cli.command.node;
+
+import dev.mure.cli.format.HumanDuration;
+import dev.mure.cli.format.Table;
+import dev.mure.docker.DockerText;
+import dev.mure.v1.PlanNodeUpdateResponse;
+import dev.mure.v1.PlannedDeparture;
+import dev.mure.v1.PlannedDeparture.Fate;
+
+/** What would become of the tasks of a node, for people. */
+final class NodePlanText {
+    private NodePlanText() {}
+
+    static String print(String node, PlanNodeUpdateResponse plan) {
+        if (plan.getTasksCount() == 0) {
+            return "No task would have to leave " + node + ".\n";
+        }
+        Table table = new Table().row("TASK", "WOULD");
+        for (PlannedDeparture task : plan.getTasksList()) {
+            table.row(task.getName(), fate(task));
+        }
+        StringBuilder text = new StringBuilder()
+                .append(plan.getTasksCount() + (plan.getTasksCount() == 1 ? " task" : " tasks"))
+                .append(" would have to leave " + node + ".\n\n")
+                .append(table.print());
+        if (plan.hasEstimate() && blocked(plan) < plan.getTasksCount()) {
+            text.append("\nEstimated time: " + HumanDuration.about(DockerText.of(plan.getEstimate())) + "\n");
+        }
+        return text.toString();
+    }
+
+    /** How many would find no other place. */
+    static int blocked(PlanNodeUpdateResponse plan) {
+        int blocked = 0;
+        for (PlannedDeparture task : plan.getTasksList()) {
+            blocked += task.getFate() == Fate.STAYS || task.getFate() == Fate.STRANDED ? 1 : 0;
+        }
+        return blocked;
+    }
+
+    private static String fate(PlannedDeparture task) {
+        return switch (task.getFate()) {
+            case MOVES -> "move to " + task.getToNodeName();
+            case ENDS -> "stop, and need no successor";
+            case STAYS -> "stay: " + task.getReason();
+            case STRANDED -> "stop, and nothing would run in its place: " + task.getReason();
+            case FATE_UNSPECIFIED, UNRECOGNIZED -> "leave later than the plan looks ahead";
+        };
+    }
+}

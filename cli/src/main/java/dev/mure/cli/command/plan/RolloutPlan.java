@@ -1,0 +1,31 @@
+package dev.mure.cli.command.plan;
+
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.PlanRolloutRequest;
+import dev.mure.v1.PlanUpdateResponse;
+
+/** {@code --plan} of the commands that steer a rollout or take a service back. */
+public final class RolloutPlan {
+    /** What the flag says of itself. */
+    public static final String HELP = "Change nothing; print which tasks would be replaced, in which waves, how long it"
+            + " would take and what would block it. Ends with 1 if something would.";
+
+    private RolloutPlan() {}
+
+    /**
+     * Asks for the plan and prints it.
+     *
+     * @param service as the user typed it
+     */
+    public static ExitCode show(Invocation invocation, String service, PlanRolloutRequest.Builder request) {
+        PlanUpdateResponse plan = invocation.client().call(request.build(), PlanUpdateResponse.getDefaultInstance());
+        invocation.out().append(switch (plan.getEffect()) {
+            case NEW_REVISION -> service + " would go back to revision " + plan.getRevision() + ".\n";
+            case UNCHANGED -> "Nothing would change.\n";
+            case RESUMED, SPEC_CHANGED, UNRECOGNIZED ->
+                    service + " would go on to revision " + plan.getRevision() + ".\n";
+        }).append(PlanText.details(service, plan));
+        return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
+    }
+}

@@ -69,6 +69,18 @@
       <scope>test</scope>
     </dependency>
 
+    <!-- For the pages. -->
+    <dependency>
+      <groupId>com.microsoft.playwright</groupId>
+      <artifactId>playwright</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.deque.html.axe-core</groupId>
+      <artifactId>playwright</artifactId>
+      <scope>test</scope>
+    </dependency>
+
     <!-- As a program of somebody else: it talks to managers. -->
     <dependency>
       <groupId>com.github.docker-java</groupId>

@@ -23,6 +23,7 @@ import dev.mure.cli.command.rollout.RolloutCommands;
 import dev.mure.cli.command.service.ServiceCommands;
 import dev.mure.cli.command.stack.StackCommands;
 import dev.mure.cli.command.swarm.SwarmCommands;
+import dev.mure.cli.command.ui.Ui;
 import dev.mure.cli.command.version.Version;
 import dev.mure.cli.command.volume.VolumeCommands;
 import dev.mure.cli.process.Environment;
@@ -48,7 +49,7 @@ final class CommandTree {
             List.of("service", "stack", "rollout", "exec", "forward", "secret", "config", "network", "volume", "node",
                     "swarm",
                     "context",
-                    "explain", "events", "doctor", "import",
+                    "explain", "events", "ui", "doctor", "import",
                     "manager",
                     "agent",
                     "demo", "lab",
@@ -163,6 +164,7 @@ final class CommandTree {
             case "completion" -> new Completion(CommandTree::complete);
             case "explain" -> new Explain();
             case "events" -> new Events();
+            case "ui" -> new Ui();
             case "version" -> new Version();
             case "help" -> new Help(NOUNS, CommandTree::run, Installation.ofThisProcess());
             case "reference" -> new Reference(CommandTree::complete);

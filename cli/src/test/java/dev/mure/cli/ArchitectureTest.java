@@ -27,7 +27,7 @@ class ArchitectureTest {
                         "com.google.protobuf",
                         "com.google.gson.stream",
                         "picocli",
-                        "org.jspecify..", "java..", "javax.net.ssl")
+                        "org.jspecify..", "java..", "javax.net.ssl", "com.sun.net.httpserver")
                 .check(CLASSES);
     }
 
@@ -35,6 +35,12 @@ class ArchitectureTest {
     void loadsYamlOnlyForStacks() {
         noClasses().that().resideOutsideOfPackage("dev.mure.cli.command.stack").should().dependOnClassesThat()
                 .resideInAPackage("dev.mure.compose").check(CLASSES);
+    }
+
+    @Test
+    void loadsAServerOnlyForThePages() {
+        noClasses().that().resideOutsideOfPackage("dev.mure.cli.command.ui").should().dependOnClassesThat()
+                .resideInAPackage("com.sun.net.httpserver").check(CLASSES);
     }
 
     @Test

@@ -58,6 +58,14 @@ public final class Invocation {
         return Endpoints.context(context, environment);
     }
 
+    /** The flags with which another command would talk to the same managers. */
+    public List<String> managerFlags() {
+        if (context != null) {
+            return List.of("--context", context);
+        }
+        return hosts.isEmpty() ? List.of() : List.of("--host", String.join(",", hosts));
+    }
+
     /** The managers that this run talks to. */
     public ControlClient client() {
         if (client == null) {

@@ -19,6 +19,11 @@ public enum Code {
         this.text = text;
     }
 
+    /** Its name on the wire. */
+    public String text() {
+        return text;
+    }
+
     /** The code with that name on the wire; UNKNOWN for one that this version does not know. */
     static Code of(String text) {
         for (Code code : values()) {

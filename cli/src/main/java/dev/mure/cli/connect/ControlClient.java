@@ -72,7 +72,7 @@ public final class ControlClient {
                 requireKnown(request);
             }
         }
-        byte[] answer = new Attempts(method, request.toByteArray(), write, extra).untilAnswered();
+        byte[] answer = new Attempts(method, "application/proto", request.toByteArray(), write, extra).untilAnswered();
         changed |= write;
         try {
             @SuppressWarnings("unchecked") // A message parses its own type.
@@ -82,6 +82,13 @@ public final class ControlClient {
             throw new CommandFailure(ExitCode.BUG,
                     "the answer to " + method + " can't be read: " + e.getMessage());
         }
+    }
+
+    /** Passes somebody else's request on, and gives the answer as it comes: both in JSON. */
+    public byte[] passOn(MethodDescriptor method, byte[] json) {
+        boolean looksUp = method.getName().equals("UpdateService") || method.getName().equals("PlanUpdate");
+        return new Attempts(method.getName(), "application/json", json, MethodRules.changes(method),
+                looksUp ? LOOKING_UP : Duration.ZERO).untilAnswered();
     }
 
     /** How much longer a request may take for which a registry is asked for an image. */
@@ -136,6 +143,7 @@ public final class ControlClient {
     /** The tries of one call. */
     private final class Attempts {
         private final String method;
+        private final String type;
         private final byte[] request;
         private final boolean write;
         private final Duration patience;
@@ -146,8 +154,9 @@ public final class ControlClient {
         private @Nullable ControlException lastAnswer;
         private @Nullable String lastTrouble;
 
-        Attempts(String method, byte[] request, boolean write, Duration extra) {
+        Attempts(String method, String type, byte[] request, boolean write, Duration extra) {
             this.method = method;
+            this.type = type;
             this.request = request;
             this.write = write;
             this.patience = PATIENCE.plus(extra);
@@ -229,9 +238,9 @@ public final class ControlClient {
         private byte[] attempt(Endpoint endpoint) throws IOException {
             Duration timeout = managers.count() > 1 ? deadline.left(patienceWithOne) : deadline.left();
             try (HttpConnection connection = HttpConnection.open(endpoint, timeout)) {
-                int status = connection.post(SERVICE + method, "application/proto", timeout.toMillis(), request);
+                int status = connection.post(SERVICE + method, type, timeout.toMillis(), request);
                 byte[] body = connection.readBody();
-                if (status == 200 && connection.contentType().equals("application/proto")) {
+                if (status == 200 && connection.contentType().equals(type)) {
                     return body;
                 }
                 throw error(endpoint, method, status, body);

@@ -1,5 +1,6 @@
 package dev.mure.cli.connect;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import dev.mure.cli.process.CommandFailure;
@@ -74,6 +75,15 @@ public final class ControlStreams {
         int position = managers.position(tries);
         MessageStream<T> stream =
                 MessageStream.open(managers.at(position), ControlClient.SERVICE + method, request, parser, patience);
+        managers.prefer(position);
+        return stream;
+    }
+
+    /** Passes somebody else's request on, and gives the answers as they come: both in JSON. Tries and errors are as above. */
+    public MessageStream<ByteString> passOn(String method, byte[] json, int tries) throws IOException {
+        int position = managers.position(tries);
+        MessageStream<ByteString> stream = MessageStream.open(managers.at(position), ControlClient.SERVICE + method,
+                "application/connect+json", json, bytes -> bytes, ControlClient.PATIENCE_WITH_ONE);
         managers.prefer(position);
         return stream;
     }

@@ -26,7 +26,7 @@ public final class DuplexStream<O> implements Closeable {
 
     private DuplexStream(HttpConnection connection, Parser<O> parser) {
         this.connection = connection;
-        this.answers = new MessageStream<>(connection, parser);
+        this.answers = new MessageStream<>(connection, parser::parseFrom);
         this.pinger = Thread.ofVirtual().name("mure-ping").start(this::ping);
     }
 

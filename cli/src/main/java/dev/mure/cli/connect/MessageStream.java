@@ -25,9 +25,14 @@ public final class MessageStream<T> implements Closeable {
     static final int PING = 4;
 
     private final HttpConnection connection;
-    private final Parser<T> parser;
+    private final Reading<T> parser;
 
-    MessageStream(HttpConnection connection, Parser<T> parser) {
+    /** Makes a message of its bytes. */
+    interface Reading<T> {
+        T parseFrom(ByteString bytes) throws IOException;
+    }
+
+    MessageStream(HttpConnection connection, Reading<T> parser) {
         this.connection = connection;
         this.parser = parser;
     }
@@ -35,12 +40,16 @@ public final class MessageStream<T> implements Closeable {
     static <T> MessageStream<T> open(Endpoint endpoint, String path, MessageLite request, Parser<T> parser,
             Duration timeout)
             throws IOException {
-        byte[] message = request.toByteArray();
+        return open(endpoint, path, "application/connect+proto", request.toByteArray(), parser::parseFrom, timeout);
+    }
+
+    static <T> MessageStream<T> open(Endpoint endpoint, String path, String type, byte[] message, Reading<T> parser,
+            Duration timeout) throws IOException {
         byte[] body = ByteBuffer.allocate(5 + message.length).put((byte) 0).putInt(message.length).put(message).array();
         HttpConnection connection = HttpConnection.open(endpoint, timeout);
         try {
-            int status = connection.post(path, "application/connect+proto", 0, body);
-            if (status != 200 || !connection.contentType().equals("application/connect+proto")) {
+            int status = connection.post(path, type, 0, body);
+            if (status != 200 || !connection.contentType().equals(type)) {
                 throw passing(ControlClient.error(endpoint, path, status, connection.readBody()));
             }
             return new MessageStream<>(connection, parser);

@@ -17,6 +17,7 @@ final class Surroundings {
                     new Entry("MURE_CONFIG",
                             "Folder of contexts. Default: $XDG_CONFIG_HOME/mure, else ~/.config/mure."),
                     new Entry("MURE_LAB", "Which of your labs 'mure lab' means."),
+                    new Entry("BROWSER", "The program with which 'mure ui' opens its pages. Default: the desktop's."),
                     new Entry("DOCKER_CONFIG", "Folder of the logins that --with-registry-auth passes on."
                             + " Default: ~/.docker."),
                     new Entry("COMPOSE_PROFILES", "Profiles of compose files, with commas between, where no --profile"

@@ -1,0 +1,136 @@
+package dev.mure.cli.command.ui;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.process.CommandFailure;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+
+/**
+ * Who gets what. Everybody on the machine reaches the port, and any site can make a browser call it: files are for all who call the machine by a
+ * name of its own, anything else for those with the key. It is a header and no cookie, which pages on other ports would get too.
+ */
+final class UiServer implements AutoCloseable {
+    /** With any port, for a tunnel may have another. */
+    private static final Pattern OWN_HOST = Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:\\d{1,5})?");
+    private static final int KEY_BYTES = 16;
+
+    private final HttpServer server;
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final String key = secret();
+    /** For the command line of a browser, which all users of the machine can read: it is exchanged for the key, once. */
+    private final String ticket = secret();
+    private final AtomicBoolean ticketUsed = new AtomicBoolean();
+    private final Relay relay;
+    private final Shells shells;
+    private final String context;
+    private final List<String> managerFlags;
+
+    private UiServer(HttpServer server, ControlClient client, String context, List<String> managerFlags) {
+        this.server = server;
+        this.relay = new Relay(client);
+        this.shells = new Shells(client);
+        this.context = context;
+        this.managerFlags = managerFlags;
+    }
+
+    /**
+     * @param port 0 = a free one
+     * @param managerFlags for the command lines that the pages show
+     */
+    static UiServer start(int port, ControlClient client, String context, List<String> managerFlags)
+            throws IOException {
+        // Else the body of each answer would wait 40 ms for its head to be acknowledged.
+        System.setProperty("sun.net.httpserver.nodelay", "true");
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 0);
+        UiServer ui = new UiServer(server, client, context, managerFlags);
+        server.createContext("/", ui::serve);
+        server.setExecutor(ui.threads);
+        server.start();
+        return ui;
+    }
+
+    private static String secret() {
+        byte[] bytes = new byte[KEY_BYTES];
+        new SecureRandom().nextBytes(bytes);
+        return HexFormat.of().formatHex(bytes);
+    }
+
+    int port() {
+        return server.getAddress().getPort();
+    }
+
+    /** What stands behind {@code #} is in no request, and so in no log. */
+    String address() {
+        return "http://127.0.0.1:" + port() + "/#key=" + key;
+    }
+
+    /** One that lets in only the first who comes with it. */
+    String addressForOnce() {
+        return "http://127.0.0.1:" + port() + "/#key=" + ticket;
+    }
+
+    private void serve(HttpExchange http) throws IOException {
+        try (http) {
+            Exchange exchange = new Exchange(http);
+            try {
+                route(exchange);
+            } catch (CommandFailure e) {
+                exchange.fail(e);
+            }
+        }
+    }
+
+    private void route(Exchange exchange) throws IOException {
+        if (!OWN_HOST.matcher(exchange.header("Host")).matches()) {
+            throw new ControlException(Code.PERMISSION_DENIED, "these pages are at 127.0.0.1 and localhost only");
+        }
+        String path = exchange.path();
+        if (exchange.isGet()) {
+            PageFiles.send(path, exchange);
+            return;
+        }
+        String shown = exchange.header("Mure-Key");
+        boolean opening = path.equals("/session");
+        if (!same(shown, key) && !(opening && same(shown, ticket) && !ticketUsed.getAndSet(true))) {
+            throw new ControlException(Code.UNAUTHENTICATED,
+                    "the key is missing or not this one's: open the address that 'mure ui' printed");
+        }
+        if (opening) {
+            exchange.answer(Json.of(json -> {
+                json.name("key").value(key).name("context").value(context).name("flags").beginArray();
+                for (String flag : managerFlags) {
+                    json.value(flag);
+                }
+                json.endArray();
+            }));
+        } else if (path.startsWith(Shells.PATH)) {
+            shells.serve(exchange);
+        } else {
+            relay.serve(exchange);
+        }
+    }
+
+    private static boolean same(String shown, String secret) {
+        return MessageDigest.isEqual(shown.getBytes(StandardCharsets.UTF_8), secret.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+        threads.shutdownNow();
+    }
+}

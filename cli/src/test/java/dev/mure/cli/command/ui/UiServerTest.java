@@ -1,0 +1,154 @@
+package dev.mure.cli.command.ui;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.Endpoint;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.FakeManager;
+import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.TestWithManager;
+import dev.mure.v1.GetSwarmStatusResponse;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The server between a browser and two managers, of which the first is dead. */
+class UiServerTest extends TestWithManager {
+    private static final String LIST = "POST /mure.v1.Control/ListServices";
+    private static final String WATCH = "POST /mure.v1.Control/WatchEvents";
+    private static final String MESSAGE = "\0\0\0\0\2{}";
+    private static final String STREAM = "HTTP/1.1 200 OK\r\nContent-Type: application/connect+json\r\n\r\n" + MESSAGE;
+
+    private UiServer server;
+    private String withKey;
+
+    @BeforeEach
+    void start() throws IOException {
+        List<Endpoint> managers = List.of(new Endpoint.UnixSocket(folder.resolve("dead.sock")),
+                new Endpoint.UnixSocket(folder.resolve("mure.sock")));
+        server = UiServer.start(0, new ControlClient(managers, new FakeTime()), "shop", List.of("--context", "shop"));
+        withKey = headersFor(server.address());
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    private static String headersFor(String address) {
+        return "Host: 127.0.0.1\r\nMure-Key: " + address.substring(address.indexOf("#key=") + 5);
+    }
+
+    private Socket send(String line, String headers, String body) throws IOException {
+        Socket socket = new Socket(InetAddress.ofLiteral("127.0.0.1"), server.port());
+        socket.setSoTimeout(30_000);
+        socket.getOutputStream().write((line + " HTTP/1.1\r\n" + headers + "\r\nConnection: close\r\nContent-Length: "
+                + body.length() + "\r\n\r\n" + body).getBytes(ISO_8859_1));
+        return socket;
+    }
+
+    private String ask(String line, String headers, String body) throws IOException {
+        try (Socket socket = send(line, headers, body)) {
+            return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
+        }
+    }
+
+    private static FakeManager.Answer saying(String text) {
+        return (out, _) -> out.write(text.getBytes(ISO_8859_1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/, localhost:8080, 200", "/main.js, 127.0.0.1:1, 200", "/preact.js, 127.0.0.1, 200",
+        "/, mure.example, 403", "/, 127.0.0.1.mure.example, 403", "/../Ui.class, localhost, 404",
+        "/%2e%2e/htm/LICENSE, localhost, 404", "/nothing.js, localhost, 404",
+        "/mure.v1.Control/ListServices, localhost, 404"})
+    void hasItsFilesAtItsOwnNames(String path, String host, int status) throws IOException {
+        assertThat(ask("GET " + path, "Host: " + host, "")).startsWith("HTTP/1.1 " + status)
+                .containsIgnoringCase(
+                        "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self';");
+    }
+
+    @Test
+    void passesNothingOnWithoutTheKey() throws IOException {
+        assertThat(ask(LIST, "Host: 127.0.0.1", "{}")).startsWith("HTTP/1.1 401");
+        assertThat(ask(LIST, withKey + "0", "{}")).startsWith("HTTP/1.1 401");
+        assertThat(ask(LIST, headersFor(server.addressForOnce()), "{}")).startsWith("HTTP/1.1 401");
+        assertThat(ask("POST /shell/start?id=1&task=web&word=sh&rows=9&columns=9", "Host: 127.0.0.1", ""))
+                .startsWith("HTTP/1.1 401");
+        assertThat(ask(LIST, withKey.replace("127.0.0.1", "mure.example"), "{}")).startsWith("HTTP/1.1 403");
+        assertThat(manager.requests()).isEmpty();
+    }
+
+    @Test
+    void theAddressOnABrowsersCommandLineIsGoodOnce() throws IOException {
+        String once = headersFor(server.addressForOnce());
+        assertThat(ask("POST /session", once, "")).endsWith("{\"key\":\"" + server.address().replaceAll(".*=", "")
+                + "\",\"context\":\"shop\",\"flags\":[\"--context\",\"shop\"]}");
+        assertThat(ask("POST /session", once, "")).startsWith("HTTP/1.1 401");
+        assertThat(ask("POST /session", withKey, "")).startsWith("HTTP/1.1 200");
+    }
+
+    @Test
+    void passesOnTheBodyAloneToAManagerThatAnswers() throws IOException {
+        manager.answer("ListServices",
+                saying("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n{\"index\":\"7\"}"));
+        assertThat(ask(LIST, withKey + "\r\nOrigin: http://127.0.0.1\r\nCookie: a=b", "{\"names\":[\"web\"]}"))
+                .startsWith("HTTP/1.1 200").endsWith("{\"index\":\"7\"}");
+        FakeManager.Request request = manager.requests().getFirst();
+        assertThat(request.body().toStringUtf8()).isEqualTo("{\"names\":[\"web\"]}");
+        assertThat(request.headers().keySet()).map(name -> name.toLowerCase(Locale.ROOT))
+                .doesNotContain("origin", "cookie", "mure-key");
+    }
+
+    @Test
+    void tellsWhatALivingManagerSaidAndNotThatAnotherIsDead() throws IOException {
+        manager.answer("ListServices", FakeManager.quorumLost("2 of 3 managers are unreachable"));
+        manager.answer("WatchEvents", FakeManager.quorumLost("2 of 3 managers are unreachable"));
+        String said = "{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\"}";
+        assertThat(ask(LIST, withKey, "{}")).startsWith("HTTP/1.1 503").endsWith(said);
+        assertThat(ask(WATCH, withKey, MESSAGE)).endsWith(said);
+        assertThat(ask(WATCH + "?elsewhere=yes", withKey, MESSAGE)).endsWith(said);
+    }
+
+    @Test
+    void endsAStreamThatBrokeWithAnError() throws IOException {
+        manager.answer("WatchEvents", saying(STREAM));
+        assertThat(ask(WATCH, withKey, MESSAGE)).containsSubsequence(MESSAGE, "{\"error\":{\"code\":\"unavailable\"");
+    }
+
+    @Test
+    void endsASilentStreamWhenTheBrowserHasGone() throws Exception {
+        CountDownLatch ended = new CountDownLatch(1);
+        manager.answer("WatchEvents", (out, in) -> {
+            saying(STREAM).send(out, in);
+            out.flush();
+            if (in.read() < 0) {
+                ended.countDown();
+            }
+        });
+        try (Socket socket = send(WATCH, withKey, MESSAGE)) {
+            assertThat(socket.getInputStream().read()).isPositive();
+        }
+        assertThat(ended.await(30, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void saysThatItsPortIsTaken() {
+        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+        Run run = mure("ui", "--no-open", "--port", Integer.toString(server.port()));
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.err()).contains("can't listen on 127.0.0.1:" + server.port(), "--port").hasLineCount(1);
+    }
+}

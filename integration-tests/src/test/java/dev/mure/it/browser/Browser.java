@@ -1,0 +1,134 @@
+package dev.mure.it.browser;
+
+import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.options.ColorScheme;
+import com.microsoft.playwright.options.ScreenshotAnimations;
+import dev.mure.lab.LocalCluster;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The machine's Chromium, headless, with one tab of 1440 by 900 pixels. For one thread at a time. */
+public final class Browser implements AutoCloseable {
+
+    public static final int DESKTOP = 1440;
+    public static final int PHONE = 390;
+
+    private static final int HEIGHT = 900;
+    private static final String AUDIT = """
+            async () => (await axe.run()).violations.flatMap((it) => it.nodes.map((node) => `${it.id}: ${node.html} ${node.failureSummary}`))
+            """;
+
+    private final Playwright playwright;
+    private final Page page;
+    private final List<String> complaints = new ArrayList<>();
+
+    private Browser(Playwright playwright, Page page) {
+        this.playwright = playwright;
+        this.page = page;
+        page.setDefaultTimeout((double) LocalCluster.SETTLE_LIMIT.toMillis());
+        page.onPageError(complaints::add);
+        page.onConsoleMessage(message -> {
+            // Refused calls are the pages' to tell.
+            if (message.type().equals("error") && !message.text().startsWith("Failed to load resource")) {
+                complaints.add(message.text());
+            }
+        });
+    }
+
+    /** Whether Chromium is there, and Node.js, by which it is driven. */
+    public static boolean isInstalled() {
+        return onPath("chromium").isPresent() && onPath("node").isPresent();
+    }
+
+    public static Browser start() {
+        Playwright playwright = Playwright.create(new Playwright.CreateOptions().setEnv(Map.of(
+                "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1",
+                "PLAYWRIGHT_NODEJS_PATH", onPath("node").orElseThrow().toString())));
+        try {
+            Page page = playwright.chromium()
+                    .launch(new BrowserType.LaunchOptions().setExecutablePath(onPath("chromium").orElseThrow())
+                            .setArgs(List.of("--disable-gpu", "--disable-quic", "--disable-lcd-text",
+                                    "--font-render-hinting=none")))
+                    .newPage();
+            Browser browser = new Browser(playwright, page);
+            browser.show(DESKTOP, false);
+            return browser;
+        } catch (RuntimeException e) {
+            playwright.close();
+            throw e;
+        }
+    }
+
+    private static Optional<Path> onPath(String program) {
+        return Stream.of(Objects.requireNonNullElse(System.getenv("PATH"), "").split(":"))
+                .map(folder -> Path.of(folder, program)).filter(Files::isExecutable).findFirst();
+    }
+
+    /** Loads it anew, also where only what stands behind {@code #} is another. */
+    public void open(String address) {
+        page.navigate("about:blank");
+        page.navigate(address);
+    }
+
+    /** Until something is to be seen that the selector means. */
+    public void await(String selector) {
+        page.locator(selector).first().waitFor();
+    }
+
+    /** What an expression or a function of JavaScript gives in the page; a promise is waited for. */
+    public @Nullable Object evaluate(String script) {
+        return page.evaluate(script);
+    }
+
+    /** For all else. */
+    public Page page() {
+        return page;
+    }
+
+    public void show(int width, boolean dark) {
+        page.setViewportSize(width, HEIGHT);
+        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(dark ? ColorScheme.DARK : ColorScheme.LIGHT));
+    }
+
+    /** What axe-core finds in the page as it is now. */
+    public List<String> violations() {
+        if (Objects.equals(page.evaluate("'axe' in window"), false)) {
+            try (InputStream script = Objects.requireNonNull(Browser.class.getResourceAsStream("/axe.min.js"))) {
+                page.evaluate(new String(script.readAllBytes(), StandardCharsets.UTF_8));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        List<?> found = (List<?>) Objects.requireNonNull(page.evaluate(AUDIT));
+        return found.stream().map(String::valueOf).toList();
+    }
+
+    public void photograph(Path file) {
+        page.screenshot(new Page.ScreenshotOptions().setPath(file).setAnimations(ScreenshotAnimations.DISABLED));
+    }
+
+    /** What scripts have thrown and the policy has blocked since this was asked before. */
+    public List<String> complaints() {
+        List<String> all = List.copyOf(complaints);
+        complaints.clear();
+        return all;
+    }
+
+    @Override
+    public void close() {
+        playwright.close();
+    }
+}

@@ -1,0 +1,5 @@
+/** The pages of {@code mure ui} in a real browser. */
+@NullMarked
+package dev.mure.it.browser;
+
+import org.jspecify.annotations.NullMarked;

@@ -63,7 +63,7 @@ class MureTest extends TestWithManager {
         "service rollback --help|Usage: mure service rollback [OPTIONS] SERVICE",
         "service history --help|Usage: mure service history [OPTIONS] SERVICE",
         "rollout|Usage: mure rollout COMMAND",
-        "rollout step --help|Usage: mure rollout step SERVICE [N]",
+        "rollout step --help|Usage: mure rollout step [OPTIONS] SERVICE [N]",
         "rollout set --help|Usage: mure rollout set OPTIONS SERVICE",
         "rollout status --help|Usage: mure rollout status [OPTIONS] SERVICE",
         "node update --help|Usage: mure node update [OPTIONS] NODE",

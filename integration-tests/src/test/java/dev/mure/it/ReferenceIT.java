@@ -66,9 +66,9 @@ class ReferenceIT {
     }
 
     @Test
-    void noCommandHidesAPage() throws IOException {
-        assertThat(names(REFERENCE.resolve(".."))).doesNotContainAnyElementsOf(
-                names(REFERENCE).stream().filter(page -> !page.equals("README.md")).toList());
+    void pageGoesBeforeACommandOfItsName() {
+        assertThat(mure.run("help", "ui").succeeded()).doesNotStartWith("Usage:");
+        assertThat(mure.run("help", "service", "create").succeeded()).startsWith("Usage: mure service create");
     }
 
     private static List<String> names(Path folder) throws IOException {

@@ -42,13 +42,14 @@ public final class Help implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         List<String> words = invocation.flags().arguments();
-        if (words.isEmpty() || commands.contains(words.getFirst())) {
-            return program.run(invocation.environment(),
-                    Stream.concat(words.stream(), Stream.of("--help")).toArray(String[]::new));
-        }
         // 'mure help on call' is meant well.
         String topic = String.join("-", words);
         Topics topics = new Topics(installation.map(Installation::docs));
+        // A page goes before a command of its name, which has --help.
+        if (words.isEmpty() || (commands.contains(words.getFirst()) && !topics.names().contains(topic))) {
+            return program.run(invocation.environment(),
+                    Stream.concat(words.stream(), Stream.of("--help")).toArray(String[]::new));
+        }
         if (topics.names().contains(topic)) {
             Screen screen = invocation.environment().screen();
             invocation.out().append(PageText.of(topics.text(topic), Math.min(screen.columns(), WIDEST),

@@ -23,6 +23,7 @@ import dev.mure.cli.command.rollout.RolloutCommands;
 import dev.mure.cli.command.service.ServiceCommands;
 import dev.mure.cli.command.stack.StackCommands;
 import dev.mure.cli.command.swarm.SwarmCommands;
+import dev.mure.cli.command.top.Top;
 import dev.mure.cli.command.ui.Ui;
 import dev.mure.cli.command.version.Version;
 import dev.mure.cli.command.volume.VolumeCommands;
@@ -49,7 +50,7 @@ final class CommandTree {
             List.of("service", "stack", "rollout", "exec", "forward", "secret", "config", "network", "volume", "node",
                     "swarm",
                     "context",
-                    "explain", "events", "ui", "doctor", "import",
+                    "explain", "events", "top", "ui", "doctor", "import",
                     "manager",
                     "agent",
                     "demo", "lab",
@@ -164,6 +165,7 @@ final class CommandTree {
             case "completion" -> new Completion(CommandTree::complete);
             case "explain" -> new Explain();
             case "events" -> new Events();
+            case "top" -> new Top();
             case "ui" -> new Ui();
             case "version" -> new Version();
             case "help" -> new Help(NOUNS, CommandTree::run, Installation.ofThisProcess());

@@ -13,6 +13,8 @@ import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.ReadLogsResponse;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.TaskOutput;
+import dev.mure.v1.WatchClusterRequest;
+import dev.mure.v1.WatchClusterResponse;
 import dev.mure.v1.WatchEventsRequest;
 import dev.mure.v1.WatchEventsResponse;
 import dev.mure.v1.WatchServiceRequest;
@@ -37,6 +39,12 @@ public final class ControlStreams {
      */
     public MessageStream<ServiceProgress> watchService(WatchServiceRequest request, int tries) throws IOException {
         return open("WatchService", request, ServiceProgress.parser(), tries, ControlClient.PATIENCE_WITH_ONE);
+    }
+
+    /** The same for all services and nodes. */
+    public MessageStream<WatchClusterResponse> watchCluster(int tries) throws IOException {
+        return open("WatchCluster", WatchClusterRequest.getDefaultInstance(), WatchClusterResponse.parser(), tries,
+                ControlClient.PATIENCE_WITH_ONE);
     }
 
     /** The same for events. */

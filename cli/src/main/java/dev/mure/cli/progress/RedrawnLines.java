@@ -3,7 +3,7 @@ package dev.mure.cli.progress;
 import java.io.PrintStream;
 import java.util.List;
 
-/** Lines on a terminal that are redrawn in place. The only class that knows control sequences. */
+/** Lines on a terminal that are redrawn in place. */
 public final class RedrawnLines {
     private static final String ERASE_LINE = "\033[2K";
 

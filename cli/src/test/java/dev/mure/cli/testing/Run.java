@@ -28,7 +28,12 @@ public record Run(ExitCode exitCode, String out, String err) {
 
     /** Runs a command on a terminal. */
     public static Run onTerminal(FakeManager manager, int columns, String... arguments) {
-        return of(Map.of("MURE_HOST", manager.address()), new FakeTime(), new Screen() {
+        return onTerminal(Map.of("MURE_HOST", manager.address()), columns, arguments);
+    }
+
+    /** The same with these environment variables. */
+    public static Run onTerminal(Map<String, String> variables, int columns, String... arguments) {
+        return of(variables, new FakeTime(), new Screen() {
             @Override
             public boolean isTerminal() {
                 return true;

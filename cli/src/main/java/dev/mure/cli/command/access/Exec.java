@@ -9,6 +9,7 @@ import dev.mure.cli.connect.DuplexStream;
 import dev.mure.cli.process.CommandFailure;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Interrupts;
+import dev.mure.cli.process.Terminal;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.v1.ExecRequest;
 import dev.mure.v1.StartExec;
@@ -60,8 +61,10 @@ public final class Exec implements Command {
                 command.addEnv(variable + "=" + value);
             }
         }
-        Terminal terminal =
-                flags.isSet("--tty") && flags.isSet("--interactive") ? Terminal.takeOver() : null;
+        Terminal terminal = flags.isSet("--tty") && flags.isSet("--interactive")
+                ? Terminal.takeOver().orElseThrow(() -> new CommandFailure(ExitCode.FAILURE,
+                        "the input device is not a terminal: leave out --tty"))
+                : null;
         try (Interrupts.Registration _ =
                 invocation.environment().interrupts().before(() -> Terminal.giveBack(terminal))) {
             if (flags.isSet("--tty")) {

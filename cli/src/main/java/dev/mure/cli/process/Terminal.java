@@ -1,18 +1,17 @@
-package dev.mure.cli.command.access;
+package dev.mure.cli.process;
 
-import dev.mure.cli.process.CommandFailure;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.TerminalSize;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The user's terminal, whose keys go to the command as they are. By `stty`: any library for it takes longer than the rest of a start. */
-final class Terminal implements AutoCloseable {
+public final class Terminal implements AutoCloseable {
     private final String settings;
     private final TerminalSize size;
     private boolean restored;
@@ -22,31 +21,24 @@ final class Terminal implements AutoCloseable {
         this.size = size;
     }
 
-    /**
-     * Takes over the terminal behind standard input.
-     *
-     * @throws CommandFailure if it is none
-     */
-    static Terminal takeOver() {
+    /** Takes over the terminal behind standard input; empty if it is none. */
+    public static Optional<Terminal> takeOver() {
         List<String> lines = run("stty -g && stty size && stty raw -echo");
-        if (lines.size() < 2) {
-            throw new CommandFailure(ExitCode.FAILURE, "the input device is not a terminal: leave out --tty");
-        }
-        return new Terminal(lines.getFirst(), size(lines.get(1)));
+        return lines.size() < 2 ? Optional.empty() : Optional.of(new Terminal(lines.getFirst(), size(lines.get(1))));
     }
 
-    TerminalSize size() {
+    public TerminalSize size() {
         return size;
     }
 
     /** That of the terminal which this process was started from; without one there is none. */
-    static TerminalSize sizeOfScreen() {
+    public static TerminalSize sizeOfScreen() {
         List<String> lines = run("stty size </dev/tty");
         return lines.isEmpty() ? TerminalSize.getDefaultInstance() : size(lines.getFirst());
     }
 
     /** Has somebody told whenever the user changes its size. */
-    static void onResize(Consumer<TerminalSize> listener) {
+    public static void onResize(Consumer<TerminalSize> listener) {
         // The class is the JDK's own and without a replacement: where it is missing the size stays as it was.
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
@@ -103,7 +95,7 @@ final class Terminal implements AutoCloseable {
     }
 
     /** Gives back one that may not be there. */
-    static void giveBack(@Nullable Terminal terminal) {
+    public static void giveBack(@Nullable Terminal terminal) {
         if (terminal != null) {
             terminal.close();
         }

@@ -1,0 +1,59 @@
+package dev.mure.cli.command.top;
+
+import dev.mure.cli.process.Terminal;
+import java.io.PrintStream;
+import java.util.List;
+
+/** The whole of a terminal, beside what was on it: that is back when it is closed, by whichever thread. */
+final class FullScreen implements AutoCloseable {
+
+    /** The second screen, no cursor, no wrapping. */
+    private static final String ENTER = "\033[?1049h\033[?25l\033[?7l";
+    private static final String LEAVE = "\033[m\033[?7h\033[?25h\033[?1049l";
+
+    private final Terminal terminal;
+    private final PrintStream out;
+    private final boolean coloured;
+    private List<String> drawn = List.of();
+    private boolean entered;
+    private boolean closed;
+
+    FullScreen(Terminal terminal, PrintStream out, boolean coloured) {
+        this.terminal = terminal;
+        this.out = out;
+        this.coloured = coloured;
+    }
+
+    /** Writes the lines that have changed. */
+    synchronized void show(List<Line> lines) {
+        if (closed) {
+            return;
+        }
+        List<String> wanted = lines.stream().map(line -> line.print(coloured)).toList();
+        StringBuilder text = new StringBuilder(entered ? "" : ENTER);
+        for (int row = 0; row < wanted.size(); row++) {
+            if (row >= drawn.size() || !drawn.get(row).equals(wanted.get(row))) {
+                text.append("\033[").append(row + 1).append(";1H").append(wanted.get(row)).append("\033[K");
+            }
+        }
+        entered = true;
+        drawn = wanted;
+        out.append(text).flush();
+    }
+
+    /** What is on it is not known any more. */
+    synchronized void forget() {
+        drawn = List.of();
+    }
+
+    @Override
+    public synchronized void close() {
+        boolean leave = entered && !closed;
+        closed = true;
+        try (terminal) {
+            if (leave) {
+                out.append(LEAVE).flush();
+            }
+        }
+    }
+}

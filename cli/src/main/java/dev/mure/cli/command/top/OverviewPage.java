@@ -1,0 +1,180 @@
+package dev.mure.cli.command.top;
+
+import dev.mure.cli.command.top.Line.Look;
+import dev.mure.cli.command.top.Page.Block;
+import dev.mure.v1.ClusterSummary;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.Group;
+import dev.mure.v1.NodeSummary;
+import dev.mure.v1.ServiceSummary;
+import dev.mure.v1.ServiceUsage;
+import dev.mure.v1.Urgency;
+import dev.mure.v1.Usage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** First what needs somebody: one list in four groups, each service in it once. */
+final class OverviewPage {
+
+    private static final int MOST_CELLS = 24;
+    private static final int MOST_CELLS_THAT_RUN = 12;
+    /** So that the longest title fits above names and cells. */
+    private static final int LEAST_NAME = 10;
+    private static final int LEAST_CELLS = 4;
+    /** With less room beside the figures the words stand below them. */
+    private static final int LEAST_WORDS = 44;
+    private static final String GAP = "  ";
+    private static final List<Map.Entry<Group, String>> GROUPS = List.of(Map.entry(Group.GROUP_BROKEN, "Broken"),
+            Map.entry(Group.GROUP_WAITS, "Waits for you"), Map.entry(Group.GROUP_ROLLING_OUT, "Rolling out"),
+            Map.entry(Group.GROUP_RUNS, "Runs"));
+
+    /**
+     * One of the list.
+     *
+     * @param summary what is the matter
+     * @param aside the last line of output or else the next step; the image of what runs
+     */
+    private record Row(Subject subject, Group group, String name, Line cells, String count, Optional<Usage> usage,
+            String summary, String aside) {}
+
+    private final List<Row> rows;
+    private final int width;
+    private final int nameWidth;
+    private final int cellsWidth;
+    private final int countWidth;
+
+    private OverviewPage(List<Row> rows, int width) {
+        this.rows = rows;
+        this.width = width - Page.MARGIN;
+        nameWidth = Math.max(LEAST_NAME, Math.min(width / 3, widest(row -> Line.of(row.name()))));
+        cellsWidth = Math.max(LEAST_CELLS, widest(Row::cells));
+        countWidth = widest(row -> Line.of(row.count()));
+    }
+
+    /** @param find only what has it in its name, stack or image */
+    static Page of(Sight sight, String find, int width) {
+        ClusterPicture picture = sight.picture();
+        Map<String, Usage> usage = sight.usage().getServicesList().stream()
+                .collect(Collectors.toMap(ServiceUsage::getServiceId, ServiceUsage::getUsage, (first, _) -> first));
+        List<Row> rows = new ArrayList<>();
+        picture.cluster().getExplanationsList().stream()
+                .filter(trouble -> find.isEmpty() && trouble.getUrgency() != Urgency.URGENCY_NOTE)
+                .forEach(trouble -> rows.add(row(trouble)));
+        picture.nodes().stream()
+                .filter(node -> find.isEmpty() ? node.getGroup() != Group.GROUP_RUNS : has(find, node.getName()))
+                .forEach(node -> rows.add(row(node)));
+        picture.services().stream()
+                .filter(service -> has(find, service.getName(), service.getStack(), service.getImage()))
+                .forEach(service -> rows.add(row(service, Optional.ofNullable(usage.get(service.getId())), sight)));
+        return new Page(head(sight, width), rows.isEmpty()
+                ? List.of(Block.of(Line.EMPTY, Line.of(find.isEmpty()
+                        ? "'mure service create' or 'mure stack deploy' starts the first."
+                        : "No service or node has that in its name.", Look.FAINT)))
+                : new OverviewPage(rows, width).blocks());
+    }
+
+    /** Of the cluster as a whole. */
+    static List<Line> head(Sight sight, int width) {
+        ClusterSummary cluster = sight.picture().cluster();
+        List<Line> head = new ArrayList<>(List.of(Line.of(Words.heading(cluster), Look.STRONG)));
+        head.addAll(Line.wrapped(Words.tasks(cluster) + ' ' + Words.use(sight.usage()), Look.FAINT, width));
+        return head;
+    }
+
+    static boolean has(String find, String... texts) {
+        return Stream.of(texts).anyMatch(text -> text.toLowerCase(Locale.ROOT).contains(find.toLowerCase(Locale.ROOT)));
+    }
+
+    private static Row row(Explanation ofCluster) {
+        return new Row(new Subject(Subject.Kind.CLUSTER, ofCluster.getCause()),
+                ofCluster.getUrgency() == Urgency.URGENCY_WAITS ? Group.GROUP_WAITS : Group.GROUP_BROKEN, "cluster",
+                Line.EMPTY, "", Optional.empty(), ofCluster.getSummary(), aside(ofCluster));
+    }
+
+    private static Row row(NodeSummary node) {
+        boolean runs = node.getGroup() == Group.GROUP_RUNS;
+        return new Row(Subject.of(node), node.getGroup(), node.getName(), Line.of("node", Look.FAINT), "",
+                Optional.empty(), runs ? "" : node.getExplanation().getSummary(),
+                runs ? Words.state(node) : aside(node.getExplanation()));
+    }
+
+    private static Row row(ServiceSummary service, Optional<Usage> usage, Sight sight) {
+        boolean runs = service.getGroup() == Group.GROUP_RUNS;
+        String summary = service.getExplanation().getSummary();
+        String aside = aside(service.getExplanation());
+        if (runs) {
+            summary = "";
+            aside = Words.shortImage(service);
+        } else if (service.getGroup() == Group.GROUP_ROLLING_OUT && service.hasRollout()) {
+            aside = summary.isEmpty()
+                    ? String.join(" · ", Words.waits(service.getRollout(), sight.clockMillis()))
+                    : summary;
+            summary = Words.progress(service);
+        } else if (summary.isEmpty()) {
+            summary = service.getRemoved()
+                    ? "is being removed"
+                    : service.getJob() ? "is at work" : "starts " + Words.shortImage(service);
+        }
+        return new Row(Subject.of(service), service.getGroup(), service.getName(),
+                Marks.of(service.getCells(), runs ? MOST_CELLS_THAT_RUN : MOST_CELLS),
+                Words.share(service), usage, summary, aside);
+    }
+
+    private static String aside(Explanation trouble) {
+        return trouble.getLastOutputCount() > 0 ? "| " + trouble.getLastOutputList().getLast() : trouble.getStep();
+    }
+
+    private int widest(Function<Row, Line> part) {
+        return rows.stream().map(part).mapToInt(Line::width).max().orElse(0);
+    }
+
+    private List<Block> blocks() {
+        List<Block> blocks = new ArrayList<>();
+        for (Map.Entry<Group, String> group : GROUPS) {
+            List<Row> members = rows.stream().filter(row -> groupOf(row) == group.getKey()).toList();
+            if (!members.isEmpty()) {
+                Line title = Line.of("● ", Words.look(group.getKey())).plus(group.getValue(), Look.STRONG)
+                        .plus(" " + members.size(), Look.FAINT);
+                boolean measured = members.stream().anyMatch(row -> row.usage().isPresent());
+                blocks.add(Block.of(Line.EMPTY, measured
+                        ? title.fit(Page.MARGIN + nameWidth + cellsWidth + countWidth + 2 * GAP.length())
+                                .plus(Words.USAGE_HEADING)
+                        : title));
+                members.forEach(row -> blocks.add(new Block(Optional.of(row.subject()), lines(row))));
+            }
+        }
+        return blocks;
+    }
+
+    /** What a newer manager puts in a group of its own is not hidden. */
+    private static Group groupOf(Row row) {
+        return GROUPS.stream().anyMatch(group -> group.getKey() == row.group()) ? row.group() : Group.GROUP_WAITS;
+    }
+
+    private List<Line> lines(Row row) {
+        Line figures = Line.of(row.name(), Look.STRONG).fit(nameWidth).plus(GAP)
+                .plus(row.cells().fit(cellsWidth)).plus(GAP)
+                .plus(Line.of(row.count(), row.group() == Group.GROUP_BROKEN ? Look.BAD : Look.FAINT).right(countWidth))
+                .plus(Words.columns(row.usage())).plus(GAP);
+        Line aside = Line.of(row.aside(), Look.FAINT);
+        if (row.summary().isEmpty()) {
+            return List.of(figures.plus(aside));
+        }
+        boolean beside = width - figures.width() >= LEAST_WORDS;
+        Line indent = Line.EMPTY.fit(beside ? figures.width() : GAP.length());
+        List<Line> words = new ArrayList<>(Line.wrapped(row.summary(), Look.PLAIN, width - indent.width()));
+        if (!row.aside().isEmpty()) {
+            words.add(aside);
+        }
+        List<Line> lines =
+                new ArrayList<>(List.of(beside && !words.isEmpty() ? figures.plus(words.removeFirst()) : figures));
+        words.stream().map(indent::plus).forEach(lines::add);
+        return lines;
+    }
+}

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonObject;
 import dev.mure.it.Options;
 import dev.mure.it.Specs;
+import dev.mure.it.browser.Browser;
 import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.cluster.ProcessorTime;
 import dev.mure.it.fleet.Fleet;
@@ -21,7 +22,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 /**
- * Three real managers with a fleet of simulated nodes: what it costs them at rest, in a rolling update, and when the leader or machines die. One
+ * Three real managers with a fleet of simulated nodes: what it costs them at rest, for an open page, in a rolling update, and when the leader or machines die. One
  * of the 200 services has 1,000 tasks; the others share the rest.
  */
 final class FleetBenchmark implements Benchmark {
@@ -62,6 +63,9 @@ final class FleetBenchmark implements Benchmark {
             long term = cluster.reader().cluster().getTerm();
             run.rest();
             run.list();
+            if (Browser.isInstalled()) {
+                new PageFigures(cluster, "service-0").measure(json);
+            }
             run.update();
             run.killNodes("dead_node", 1);
             run.killNodes("dead_tenth", agents / 10);

@@ -16,6 +16,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -73,7 +74,8 @@ final class Wording {
             case Cause.Leaderless(Trouble _, String words) -> words;
             case Cause.RootOutOfTime(String dates) -> "its root certificate is good from " + dates
                     + " and not now: a clock was wrong when it was made";
-            case Cause.SilentManager(Node _, var since) -> "its manager does not answer since " + since;
+            case Cause.SilentManager(Node _, var since) ->
+                    "its manager does not answer since " + since.truncatedTo(ChronoUnit.SECONDS);
             case Cause.ClosedNode(Node _, NodeTrouble why) -> why.words();
             case Cause.Draining(Node _, var tasks) ->
                     "drained, and " + tasks.size() + (tasks.size() == 1 ? " task is" : " tasks are") + " still there";

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** The first test of docs/fault-testing.md as it stands there, in a project that has nothing of Mure but the archive's Maven folder. */
 @Tag("long")
-class TestkitIT {
+class JunitTestkitIT {
 
     private static final String FAILING = """
             class FailingTest {

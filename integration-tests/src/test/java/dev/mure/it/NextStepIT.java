@@ -48,14 +48,15 @@ class NextStepIT {
 
     private void advised(Trouble trouble) {
         String format = "{{.Cause}}|{{.Command}}";
-        Commands.awaiting(trouble.cause()).untilAsserted(
-                () -> assertThat(mure.run("explain", "--format", format, trouble.subject()).succeeded().lines())
-                        .anyMatch(line -> line.startsWith(trouble.cause() + '|')));
-        String command = mure.run("explain", "--format", format, trouble.subject()).succeeded().lines()
-                .filter(line -> line.startsWith(trouble.cause() + '|'))
+        String start = trouble.cause() + '|';
+        String command = Commands.awaiting(trouble.cause())
+                .until(() -> mure.run("explain", "--format", format, trouble.subject()).succeeded(),
+                        said -> said.lines().anyMatch(line -> line.startsWith(start)))
+                .lines()
+                .filter(line -> line.startsWith(start))
                 .findFirst()
                 .orElseThrow()
-                .substring(trouble.cause().length() + 1);
+                .substring(start.length());
         // Nobody has to wait for the end of an update here.
         typed(command.replace(trouble.word(), trouble.chosen()).replace("mure service update", UPDATE.strip()));
     }
@@ -87,7 +88,6 @@ class NextStepIT {
                 "mure node update --availability pause " + node,
                 QUICK + "--name away --constraint node.hostname==" + node + " redis:3.0.6");
         String first = end("once", "", 1);
-        String _ = end("job", "", 0);
         String _ = end("once", first, 1);
 
         advised(new Trouble("image", "image-missing", "IMAGE", "redis:3.0.6"));
@@ -95,6 +95,8 @@ class NextStepIT {
         advised(new Trouble("crash", "program-ended", "IMAGE", "redis:3.0.6"));
         advised(Trouble.of("picky", "constraint-not-met"));
         advised(Trouble.of("away", "nodes-not-in-use"));
+        // That is to be seen only while its restart delay lasts.
+        String _ = end("job", "", 0);
         advised(Trouble.of("job", "program-ended"));
         new ObservedService(cluster, "held").awaitRunning(1, 3);
         typed(QUICK + "--name late --publish mode=host,published=18080,target=80 redis:3.0.6");

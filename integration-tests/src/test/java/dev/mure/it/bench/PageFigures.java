@@ -8,6 +8,7 @@ import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.ReplicatedMode;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.IntConsumer;
 
 /** How soon the overview of {@code mure ui} shows a cluster and a change in it, and what one open page costs the manager that serves it. */
@@ -35,16 +36,14 @@ final class PageFigures {
             json.addProperty("page_closed_manager_cores", Measurements.rounded(coresWhileItChanges(_ -> {})));
             Measurements openings = new Measurements();
             for (int i = 0; i < OPENINGS; i++) {
-                long begun = System.nanoTime();
                 browser.open(ui.address());
-                awaitClosely(browser, "[data-service]");
-                openings.add(Duration.ofNanos(System.nanoTime() - begun));
+                openings.add(awaitClosely(browser, "[data-service]"));
             }
             openings.describe(json, "page_first_rows_");
             Measurements changes = new Measurements();
             json.addProperty("page_open_manager_cores", Measurements.rounded(coresWhileItChanges(wanted -> {
                 long begun = System.nanoTime();
-                awaitClosely(browser, "[data-service='" + service + "'][data-count$='/" + wanted + "']");
+                Duration _ = awaitClosely(browser, "[data-service='" + service + "'][data-count$='/" + wanted + "']");
                 changes.add(Duration.ofNanos(System.nanoTime() - begun));
             })));
             changes.describe(json, "page_change_");
@@ -64,13 +63,14 @@ final class PageFigures {
         return processor.cores();
     }
 
-    /** The browser's own waiting looks only twice a second. */
-    private static void awaitClosely(Browser browser, String selector) {
-        Object _ = browser.evaluate("""
+    /** Returns the time since the browser was sent to the page. Its own waiting looks only twice a second. */
+    private static Duration awaitClosely(Browser browser, String selector) {
+        Object millis = browser.evaluate("""
                 new Promise((found, missed) => {
-                    const look = () => document.querySelector("%s") ? found(true) : setTimeout(look, 10);
+                    const look = () => document.querySelector("%s") ? found(performance.now()) : setTimeout(look, 10);
                     setTimeout(() => missed(new Error("not shown within a minute")), 60000);
                     look();
                 })""".formatted(selector));
+        return Duration.ofMillis(((Number) Objects.requireNonNull(millis)).longValue());
     }
 }

@@ -2,7 +2,9 @@ package dev.mure.agent.routes;
 
 import dev.mure.v1.Mesh;
 import dev.mure.v1.Route;
+import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Puts together what managers say about routes, which may take several messages, and tells all who go by them. Used by one thread. */
 public final class RouteBook {
@@ -33,13 +36,26 @@ public final class RouteBook {
             services.clear();
             removedNodes.clear();
         }
-        routes.getChangedList().forEach(route -> services.put(route.getServiceId(), route));
+        routes.getChangedList().forEach(route -> services.put(route.getServiceId(), whole(route)));
         routes.getRemovedServiceIdsList().forEach(services::remove);
         removedNodes.addAll(routes.getRemovedNodeIdsList());
         if (routes.hasMesh()) {
             mesh = routes.getMesh();
         }
         return routes.getMore() ? Optional.empty() : Optional.of(tell(new RouteTable(services, removedNodes, mesh)));
+    }
+
+    private Route whole(Route route) {
+        if (!route.hasTargetChanges()) {
+            return route;
+        }
+        Set<String> removed = Set.copyOf(route.getTargetChanges().getRemovedTaskIdsList());
+        Stream<RouteTarget> staying = services.getOrDefault(route.getServiceId(), Route.getDefaultInstance())
+                .getTargetsList().stream().filter(target -> !removed.contains(target.getTaskId()));
+        return route.toBuilder().clearTargetChanges()
+                .addAllTargets(Stream.concat(staying, route.getTargetChanges().getAddedList().stream())
+                        .sorted(Comparator.comparingInt(RouteTarget::getSlot)).toList())
+                .build();
     }
 
     private CompletableFuture<Void> tell(RouteTable table) {

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.Route;
+import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
+import dev.mure.v1.TargetChanges;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,6 +27,22 @@ class RouteBookTest {
         assertThat(ports(Routes.newBuilder().addChanged(route("b", 81)))).containsExactlyInAnyOrder(80, 81);
         assertThat(ports(Routes.newBuilder().addChanged(route("a", 82)))).containsExactlyInAnyOrder(81, 82);
         assertThat(ports(Routes.newBuilder().addRemovedServiceIds("b"))).containsExactly(82);
+    }
+
+    @Test
+    void targetsStayUnlessTheyAreRemoved() {
+        book.take(Routes.newBuilder().setComplete(true)
+                .addChanged(route("a", 80).addAllTargets(List.of(target(1, "n1"), target(2, "n1"), target(3, "n1"))))
+                .build());
+        book.take(Routes.newBuilder().addChanged(route("a", 81).setTargetChanges(TargetChanges.newBuilder()
+                .addRemovedTaskIds("t1").addRemovedTaskIds("t2").addAdded(target(1, "moved")))).build());
+
+        assertThat(told.get().services().values())
+                .containsExactly(route("a", 81).addTargets(target(1, "moved")).addTargets(target(3, "n1")).build());
+    }
+
+    private static RouteTarget target(int slot, String address) {
+        return RouteTarget.newBuilder().setTaskId("t" + slot).setSlot(slot).setTrafficAddress(address).build();
     }
 
     /** Else services would vanish for a moment with each session. */

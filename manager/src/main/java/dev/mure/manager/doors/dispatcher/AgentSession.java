@@ -78,7 +78,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private String trouble = "";
     private List<String> managersSent = List.of();
     private Optional<NodeStanding> standingSent = Optional.empty();
-    private long routesStep;
+    private SharedRoutes.Edition edition = SharedRoutes.Edition.NONE;
     private long routesSent;
     private volatile long routesTaken;
 
@@ -386,8 +386,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         if (agent.isEmpty()) {
             return;
         }
-        routes.since(routesStep, openedAt.get()).ifPresent(news -> {
-            routesStep = news.step();
+        routes.since(edition, openedAt.get(), agent.get()).ifPresent(news -> {
+            edition = news.edition();
             for (Routes part : news.messages()) {
                 routesSent = part.getIndex();
                 stream.send(ManagerMessage.newBuilder().setRoutes(KnownPorts.in(part, agent.get())).build());

@@ -28,11 +28,15 @@ public final class Dispatcher implements AgentQuestions, AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Dispatcher.class);
     private static final Duration TICK = Duration.ofMillis(100);
 
+    /** Each change of a route goes to every agent: so a manager sends a thousand such messages a second at most, and what comes meanwhile shares the next. */
+    private static final Duration ROUTES_PAUSE_PER_SESSION = Duration.ofMillis(1);
+
     private final AppliedState applied;
     private final IdSource ids;
     private final ReportQueue reports;
     private final Sessions sessions;
     private final AppliedState.Changes changes;
+    private final AppliedState.Changes routeChanges;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     /**
@@ -49,6 +53,7 @@ public final class Dispatcher implements AgentQuestions, AutoCloseable {
         this.reports = new ReportQueue(managerId, reports, nanoTime);
         sessions = new Sessions(managerId, applied, leadership, this.reports, nanoTime);
         changes = applied.subscribe("dispatcher", _ -> true);
+        routeChanges = applied.subscribe("routes", _ -> true);
     }
 
     /** Follows the state and the time on threads of its own. */
@@ -61,6 +66,7 @@ public final class Dispatcher implements AgentQuestions, AutoCloseable {
     void startWithoutClock() {
         Thread.ofVirtual().name("dispatcher-reports").start(reports::run);
         Thread.ofVirtual().name("dispatcher-state").start(this::follow);
+        Thread.ofVirtual().name("dispatcher-routes").start(this::followRoutes);
     }
 
     /** The service to put behind the gRPC door. */
@@ -136,9 +142,20 @@ public final class Dispatcher implements AgentQuestions, AutoCloseable {
 
     private void follow() {
         try {
-            sessions.routesChanged(applied.current(), StateDelta.RESTORED);
             while (stopped.getCount() > 0) {
                 changes.next().ifPresent(change -> sessions.changed(change.state(), change.delta()));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void followRoutes() {
+        try {
+            int told = sessions.routesChanged(applied.current(), StateDelta.RESTORED);
+            while (!stopped.await(told * ROUTES_PAUSE_PER_SESSION.toNanos(), TimeUnit.NANOSECONDS)) {
+                told = routeChanges.next().map(change -> sessions.routesChanged(change.state(), change.delta()))
+                        .orElse(0);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -164,6 +181,7 @@ public final class Dispatcher implements AgentQuestions, AutoCloseable {
         stopped.countDown();
         sessions.close();
         changes.close();
+        routeChanges.close();
         reports.close();
     }
 }

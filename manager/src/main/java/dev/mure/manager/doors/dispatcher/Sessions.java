@@ -152,7 +152,6 @@ final class Sessions {
 
     /** Wakes the sessions that a change concerns, and reports what is lost. */
     void changed(ClusterState state, StateDelta delta) {
-        routesChanged(state, delta);
         if (delta.restored()) {
             all.forEach(AgentSession::wake);
             reportLosses(state);
@@ -171,10 +170,15 @@ final class Sessions {
         }
     }
 
-    void routesChanged(ClusterState state, StateDelta delta) {
+    /** Returns how many sessions have other routes to send. */
+    int routesChanged(ClusterState state, StateDelta delta) {
         if (routes.changed(state, delta)) {
             all.forEach(AgentSession::wakeForRoutes);
+            return size();
         }
+        // A new session waits for routes that are as new as its opening.
+        delta.nodes().stream().map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::wakeForRoutes);
+        return 0;
     }
 
     /** The ids of the nodes whose agents have something to be told. */

@@ -34,6 +34,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.SetMeshNumber;
 import dev.mure.v1.SettledRoutes;
+import dev.mure.v1.TargetChanges;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
@@ -128,6 +129,39 @@ class RoutesTest extends AgentSessions {
             }
             state.apply(Mutation.newBuilder().setRemoveService("web").build());
             assertThat(routes(first).getRemovedServiceIdsList()).containsExactly("web");
+        }
+    }
+
+    @Test
+    void anAgentThatKnowsHowIsToldOnlyOfTheTargetsThatChanged() throws Exception {
+        service("web", 8080);
+        try (FakeAgent older = agent("n1", 8); FakeAgent newer = agent("n2", 9)) {
+            routes(older);
+            routes(newer);
+            runs("web", "t1", "n1");
+            routes(older);
+            routes(newer);
+
+            runs("web", "t2", "n1");
+            assertThat(targets(routes(older))).containsExactly("t1", "t2");
+            Route grown = routes(newer).getChanged(0);
+            assertThat(grown.getTargetsList()).isEmpty();
+            assertThat(grown.getTargetChanges().getAddedList()).map(RouteTarget::getTaskId).containsExactly("t2");
+
+            stop("t1");
+            assertThat(targets(routes(older))).containsExactly("t2");
+            assertThat(routes(newer).getChanged(0).getTargetChanges())
+                    .isEqualTo(TargetChanges.newBuilder().addRemovedTaskIds("t1").build());
+        }
+    }
+
+    /** It may have routes from a session before this manager's start. */
+    @Test
+    void anAgentIsAlsoToldThatThereAreNoRoutes() throws Exception {
+        try (FakeAgent agent = agent("n1")) {
+            Routes none = routes(agent);
+            assertThat(none.getComplete()).isTrue();
+            assertThat(none.getChangedList()).isEmpty();
         }
     }
 

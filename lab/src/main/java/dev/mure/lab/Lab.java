@@ -62,11 +62,12 @@ public final class Lab {
         return ClusterShape.of(managers, agents).withElectionTimeout(ELECTION_TIMEOUT).with(equipment);
     }
 
-    /** None of them works hard enough for the JVM's second compiler to pay off. */
+    /** None of them works hard enough for it to pay off that the JVM compiles twice, or ahead of need. */
     private static Distribution quickToStart(Distribution distribution) {
         Map<String, String> environment = new HashMap<>(distribution.environment());
         environment.putIfAbsent("MURE_JAVA_OPTS",
-                "-XX:TieredStopAtLevel=1 " + System.getenv().getOrDefault("MURE_JAVA_OPTS", ""));
+                "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining "
+                        + System.getenv().getOrDefault("MURE_JAVA_OPTS", ""));
         return new Distribution(distribution.launcher(), environment);
     }
 }

@@ -6,6 +6,7 @@ import dev.mure.cli.connect.Code;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.connect.MessageStream;
+import dev.mure.cli.process.CommandFailure;
 import dev.mure.v1.RequestId;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,6 +46,15 @@ final class Relay {
         int first = exchange.parameters("elsewhere").isEmpty() ? 0 : 1;
         try (MessageStream<ByteString> stream = open(method.getName(), request, first)) {
             exchange.stream(() -> next(stream), stream);
+        }
+    }
+
+    /** Asks for the overview once. Code that has not run yet, here and in the manager, makes the first one of a large cluster half a second later. */
+    void warmUp() {
+        try (MessageStream<ByteString> stream = open("WatchCluster", Json.of(_ -> {}), 0)) {
+            byte[] _ = next(stream);
+        } catch (IOException | CommandFailure e) {
+            // The page says it, if it lasts.
         }
     }
 

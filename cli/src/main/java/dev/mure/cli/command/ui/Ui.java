@@ -38,6 +38,7 @@ public final class Ui implements Command {
                 GetSwarmStatusResponse.getDefaultInstance());
         try (UiServer server =
                 UiServer.start(port, invocation.client(), invocation.context(), invocation.managerFlags())) {
+            server.warmUp();
             invocation.out().append(server.address()).append('\n').flush();
             if (!flags.isSet("--no-open") && !open(server.addressForOnce(), invocation.environment())) {
                 invocation.err().append("mure: no browser here: open that address in yours, after 'ssh -L "

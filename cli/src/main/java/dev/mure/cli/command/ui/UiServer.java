@@ -69,6 +69,11 @@ final class UiServer implements AutoCloseable {
         return HexFormat.of().formatHex(bytes);
     }
 
+    /** For the time in which a browser starts; returns at once. */
+    void warmUp() {
+        threads.execute(relay::warmUp);
+    }
+
     int port() {
         return server.getAddress().getPort();
     }

@@ -5,17 +5,18 @@ import { call, errorOf, openSession } from './cluster/api.js';
 import { App, useLoad } from './cluster/hooks.js';
 import { Dialog } from './deeds/dialog.js';
 import { Keys } from './parts/keys.js';
+import { Loading, Missing } from './parts/panels.js';
 import { html, render, useLayoutEffect, useMemo, useRef, useState } from './preact.js';
 import { useRoute } from './routes.js';
-import { EventsPage } from './views/events.js';
-import { NodePage } from './views/node.js';
 import { Overview } from './views/overview.js';
-import { ServicePage } from './views/service.js';
-import { ShellPage } from './views/shell.js';
-import { StackPage } from './views/stack.js';
 import { timeOfDay } from './words.js';
 
-const PAGES = new Map(Object.entries({ services: ServicePage, nodes: NodePage, stacks: StackPage, events: EventsPage, shell: ShellPage }));
+/** Its modules are nearly half of all, and the overview does not wait for them. @param {{kind: string, name: string}} route */
+function OtherPage(route) {
+  const { answer, error } = useLoad(() => import('./views/pages.js'), []);
+  if (answer) return html`<${answer.Page} ...${route} />`;
+  return error ? html`<${Missing} title="This page did not come." sub=${error.message} />` : html`<${Loading} />`;
+}
 
 /** @param {{context: string, flags: string[]}} session */
 function Frame({ context, flags }) {
@@ -35,7 +36,6 @@ function Frame({ context, flags }) {
   }, [route]);
   /** A link to the page from which the search began changes no address. @param {{target: Element}} event */
   const clicked = ({ target }) => target.closest('a')?.href === location.href && setSought('');
-  const Page = sought ? undefined : PAGES.get(route.kind);
   return html`
     <${App.Provider} value=${surroundings}>
       <header onClick=${clicked}>
@@ -59,7 +59,7 @@ function Frame({ context, flags }) {
         }
       </div>
       <main ref=${main} tabindex="-1" class=${outage ? 'stale' : ''} onClick=${clicked}>
-        ${Page ? html`<${Page} key=${route.name} name=${route.name} />` : html`<${Overview} sought=${sought} />`}
+        ${route.kind && !sought ? html`<${OtherPage} ...${route} />` : html`<${Overview} sought=${sought} />`}
       </main>
       <${Keys} sought=${sought} clear=${() => setSought('')} />
       ${action && html`<${Dialog} action=${action} closed=${() => ask(undefined)} />`}

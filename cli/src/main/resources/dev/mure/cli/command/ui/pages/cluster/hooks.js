@@ -1,7 +1,7 @@
 // How components get what the cluster says.
 /** @import * as v1 from 'mure/v1' */
 /** @import { CallError } from './api.js' */
-import { createContext, useContext, useEffect, useRef, useState } from '../preact.js';
+import { createContext, useContext, useEffect, useLayoutEffect, useRef, useState } from '../preact.js';
 import { call, errorOf, STALE } from './api.js';
 import { setClocks, wallNow } from './clock.js';
 import { follow, pause, visible } from './follow.js';
@@ -38,7 +38,8 @@ export const App = createContext(/** @type {Surroundings} */ ({}));
 function useLive(method, request, after) {
   const { setOutage } = useContext(App);
   const [seen, setSeen] = useState(/** @type {{picture?: Picture, missing?: string}} */ ({}));
-  useEffect(() => {
+  // Before the first paint, which the answer need not wait for.
+  useLayoutEffect(() => {
     /** @type {Picture | undefined} */
     let picture;
     /** @type {number | undefined} */

@@ -19,6 +19,7 @@ import dev.mure.v1.Share;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 
 /**
@@ -41,7 +42,7 @@ final class FleetBenchmark implements Benchmark {
 
     @Override
     public List<String> flags() {
-        return List.of("--published");
+        return List.of("--published", "--no-page");
     }
 
     @Override
@@ -55,7 +56,9 @@ final class FleetBenchmark implements Benchmark {
         json.addProperty("measured", "three managers with simulated nodes");
         json.addProperty("agents", agents);
         json.addProperty("tasks", tasks);
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes());
+        // Linux shares the processors evenly among sessions: else a manager's one collector thread would queue behind all threads of all.
+        ClusterShape shape = ClusterShape.of(3, 0).with(Set.of(ClusterShape.Equipment.SESSION));
+        try (LocalCluster cluster = LocalCluster.start(shape, new AgentRuntime.Processes());
                 Fleet fleet = new Fleet(cluster)) {
             Run run = new Run(cluster, fleet, tasks, json);
             fleet.growTo(agents);
@@ -63,7 +66,7 @@ final class FleetBenchmark implements Benchmark {
             long term = cluster.reader().cluster().getTerm();
             run.rest();
             run.list();
-            if (Browser.isInstalled()) {
+            if (Browser.isInstalled() && !options.has("--no-page")) {
                 new PageFigures(cluster, "service-0").measure(json);
             }
             run.update();

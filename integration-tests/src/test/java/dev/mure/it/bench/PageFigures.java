@@ -15,6 +15,7 @@ import java.util.function.IntConsumer;
 final class PageFigures {
 
     private static final int OPENINGS = 5;
+    private static final Duration BETWEEN_OPENINGS = Duration.ofSeconds(2);
     private static final int CHANGES = 16;
     private static final Duration BETWEEN_CHANGES = Duration.ofMillis(1_300);
 
@@ -38,6 +39,8 @@ final class PageFigures {
             for (int i = 0; i < OPENINGS; i++) {
                 browser.open(ui.address());
                 openings.add(awaitClosely(browser, "[data-service]"));
+                // It has had all nodes measure their tasks, on the cores that the next opening needs.
+                Thread.sleep(BETWEEN_OPENINGS);
             }
             openings.describe(json, "page_first_rows_");
             Measurements changes = new Measurements();

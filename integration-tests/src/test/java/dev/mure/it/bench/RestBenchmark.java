@@ -33,7 +33,7 @@ final class RestBenchmark implements Benchmark {
 
     @Override
     public List<String> options() {
-        return List.of("--tasks", "--seconds");
+        return List.of("--tasks", "--seconds", "--election-ms");
     }
 
     @Override
@@ -46,7 +46,10 @@ final class RestBenchmark implements Benchmark {
         json.addProperty("measured", "resident memory and share of a core at rest");
         EngineHosts hosts = new EngineHosts(AGENT, ALONE, SWARM);
         AgentRuntime runtime = hosts.runtime();
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 1), runtime, hosts.network())) {
+        int election = options.number("--election-ms", 150);
+        json.addProperty("election_timeout_ms", election);
+        ClusterShape shape = ClusterShape.of(3, 1).withElectionTimeout(Duration.ofMillis(election));
+        try (LocalCluster cluster = LocalCluster.start(shape, runtime, hosts.network())) {
             DockerEngine swarm = hosts.engine(SWARM);
             docker(swarm, "swarm init --advertise-addr " + hosts.network().host(SWARM).address());
             docker(swarm, "service create --detach --no-resolve-image --name redis --replicas 0 " + IMAGE);

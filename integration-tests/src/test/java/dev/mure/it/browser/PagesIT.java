@@ -11,6 +11,7 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
+import dev.mure.lab.MureProcess;
 import dev.mure.v1.Node;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceView;
@@ -181,6 +182,8 @@ class PagesIT {
 
         mure("service rm redis");
         ann.seesHeading("There is no service redis.");
+        ann.goesTo("#/elsewhere");
+        ann.seesHeading("There is no such page.");
     }
 
     @Test
@@ -282,6 +285,43 @@ class PagesIT {
     }
 
     @Test
+    void steersARolloutByHand() {
+        create("cart", "cart:1.4", 3, "--update-delay 1h");
+        ann.goesTo("#/services/cart");
+        ann.seesHeading("cart runs cart:1.4");
+        ann.presses(head, "Restart");
+        ann.sees(dialog, "Each task is replaced by an equal one.");
+        ann.confirms("mure service update --force cart", "Restart");
+        ann.seesHeading("cart moves to cart:1.4: 1 of 3");
+
+        ann.presses(head, "Pause");
+        ann.confirms("mure rollout pause cart", "Pause");
+        ann.seesHeading("cart is paused.*: 1 of 3 run cart:1.4");
+        mure("rollout set --delay 0s cart");
+        ann.presses(head, "Step");
+        ann.confirms("mure rollout step cart 1", "Replace 1 more");
+        ann.seesHeading("cart .*: 2 of 3 run cart:1.4");
+        ann.presses(head, "Resume");
+        ann.confirms("mure rollout resume cart", "Resume");
+        ann.seesHeading("cart runs cart:1.4");
+        assertThat(running("cart")).hasSize(3).allMatch(view -> view.getTask().getRevision() == 2);
+    }
+
+    @Test
+    void removesANodeThatIsGone() {
+        cluster.join("a4");
+        ann.goesTo("#/nodes/a4");
+        ann.seesHeading("a4 is ready, with no tasks");
+        MureProcess gone = cluster.agent("a4");
+        gone.kill();
+        cluster.forget(gone);
+        ann.presses(head, "Remove");
+        ann.sees(dialog, "This can't be undone.");
+        ann.confirms("mure node rm a4", "Remove for good");
+        assertThat(cluster.control().nodes()).map(it -> it.getNode().getName()).doesNotContain("a4");
+    }
+
+    @Test
     void goesOnWithoutTheLeaderThatItTalksTo() {
         create("cart", "cart:1.4", 2, "");
         ManagerNode leader = cluster.awaitLeader();
@@ -349,6 +389,14 @@ class PagesIT {
                 assertThat(ann.at("main button:not(.quiet), a[href^='#/shell'], .revisions button")).hasCount(0);
             }
         }
+
+        Files.writeString(file, Files.readString(file).replace("cart:1.4", "mailer:1.4"));
+        carol.run("stack", "deploy", "-c", file.toString(), "--detach=false", "shop").succeeded();
+        browser.open(ui.address());
+        ann.at("[data-stack=shop] a").click();
+        ann.presses(head, "Roll back");
+        ann.confirms("mure stack rollback shop", "Roll back");
+        eventually(() -> assertThat(running("shop_cart")).map(TaskView::getImage).containsExactly("cart:1.4"));
         carol.run("stack", "rm", "shop").succeeded();
     }
 

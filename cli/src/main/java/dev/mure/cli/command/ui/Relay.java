@@ -49,7 +49,7 @@ final class Relay {
         }
     }
 
-    /** Asks for the overview once. Code that has not run yet, here and in the manager, makes the first one of a large cluster half a second later. */
+    /** Asks for the overview once. Code that has not run yet, here and in the manager, makes the first one of a large cluster late. */
     void warmUp() {
         try (MessageStream<ByteString> stream = open("WatchCluster", Json.of(_ -> {}), 0)) {
             byte[] _ = next(stream);

@@ -38,7 +38,8 @@ public final class Mure {
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] arguments) {
         Environment environment =
-                new Environment(StandardStream.out(), StandardStream.err(), System.getenv(), TimeSource.SYSTEM,
+                new Environment(System.in, StandardStream.out(), StandardStream.err(), System.getenv(),
+                        TimeSource.SYSTEM,
                         RandomIds.UUIDS,
                         Screen.OF_THIS_PROCESS, Interrupts.OF_THIS_PROCESS);
         ExitCode exitCode = new Mure(environment).run(arguments);

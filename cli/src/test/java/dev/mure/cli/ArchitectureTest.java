@@ -45,7 +45,7 @@ class ArchitectureTest {
 
     @Test
     void loadsTheLabOnlyToRunOne() {
-        noClasses().that().resideOutsideOfPackages("..command.demo", "..command.lab..").should().dependOnClassesThat()
+        noClasses().that().resideOutsideOfPackage("..command.lab..").should().dependOnClassesThat()
                 .resideInAPackage("dev.mure.lab..").check(CLASSES);
         noClasses().should().callMethodWhere(target(rawReturnType("dev.mure.client.MureClient")))
                 .because("that client needs gRPC, and is not on the class path").check(CLASSES);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 class DemoIT {
 
     private static final Duration LIMIT = Duration.ofMinutes(5);
-    private static final Pattern FOLDER = Pattern.compile("(/[^\0]*/mure-demo-[^/\0]+)/");
+    private static final Pattern FOLDER = Pattern.compile("(/[^\0]*/mure-lab-demo-[^/\0]+)/");
 
     /** All that the demo starts inherits it, except the tasks, which mention the demo's folder. */
     private final String mark = "demo-" + UUID.randomUUID();
@@ -46,9 +46,28 @@ class DemoIT {
         CliResult result = demo.await(LIMIT);
 
         assertThat(result.exitCode()).as("exit code of %s", result).isZero();
-        assertThat(result.out()).contains("converged", " \\_ ", "kill -9", "update paused due to failure",
-                "all were answered");
+        assertThat(result.out()).containsSubsequence("converged", " \\_ ", "Killed m", "update paused due to failure",
+                "The password is swordfish", "The password is tuna", "all were answered");
         assertNothingIsLeft(folder);
+    }
+
+    @Test
+    void keepsALabThatItsLastLinesBreakAndStop() {
+        RunningCli demo = mure.start("demo", "--quick", "--keep");
+        Path folder = awaitFolder();
+        String said = demo.await(LIMIT).succeeded();
+        List<String> advised = said.substring(said.indexOf("The lab goes on")).lines()
+                .filter(line -> line.startsWith("    ")).toList();
+
+        CliResult typed;
+        try {
+            typed = mure.type(String.join(" &&", advised));
+        } finally {
+            mure.type(advised.getLast());
+        }
+
+        assertThat(typed.succeeded()).containsSubsequence("web:4", "Killed m", "stopped and removed");
+        await().atMost(LIMIT).untilAsserted(() -> assertNothingIsLeft(folder));
     }
 
     @Test

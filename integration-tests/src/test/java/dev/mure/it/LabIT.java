@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.FreePorts;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.ProcessSignals;
@@ -52,6 +53,9 @@ class LabIT {
         assertThat(lab("start").err()).contains("runs already");
         assertThat(script("kill m1\nkill m9").err()).contains("line 2: no node m9");
 
+        assertThat(script("! mure node ls").err()).contains("line 1: the command succeeded");
+        assertThat(script("! mure node ls --no-such-flag").exitCode()).isEqualTo(125);
+        assertThat(script("load " + FreePorts.next()).succeeded()).contains("were not (Connection refused)");
         String story = script("""
                 mure service create --name web --replicas 2 steered:1
                 kill leader

@@ -85,11 +85,6 @@ public final class ClusterFolder implements AutoCloseable {
         return closed;
     }
 
-    /** Instead of closing it: everything stays and goes on after this JVM. */
-    public void leaveRunning() {
-        end("all");
-    }
-
     /** Instead of closing it: all processes end, and the files stay for a reader. */
     public void leaveFiles() {
         end("folder");

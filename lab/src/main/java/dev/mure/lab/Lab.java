@@ -27,6 +27,9 @@ public final class Lab {
     /** All share the processors of one machine, where a manager may have to wait longer for its turn than the default. */
     public static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
 
+    /** The AOT caches are recorded in a lab, whose processes then have to run as users' do. An installer does that, and mounts nothing. */
+    private static final boolean RECORDS_CACHES = System.getenv("MURE_AOT_RECORD") != null;
+
     private Lab() {}
 
     /** Returns when all managers and agents are ready. */
@@ -39,7 +42,7 @@ public final class Lab {
         Network network = new RelayNetwork(folder.folder("hosts"));
         try {
             return LocalCluster.start(shape(managers, agents), new AgentRuntime.Processes(), network,
-                    quickToStart(distribution), folder);
+                    RECORDS_CACHES ? distribution : quickToStart(distribution), folder);
         } catch (RuntimeException | LabFailure e) {
             try (network; folder) {
                 throw e;
@@ -53,10 +56,10 @@ public final class Lab {
                     + MOST_MANAGERS + " and 0 to " + MOST_AGENTS);
         }
         Set<Equipment> equipment = EnumSet.of(Equipment.SESSION);
-        if (SteppedClock.isPossible()) {
+        if (!RECORDS_CACHES && SteppedClock.isPossible()) {
             equipment.add(Equipment.CLOCK);
         }
-        if (SmallDisk.isPossible()) {
+        if (!RECORDS_CACHES && SmallDisk.isPossible()) {
             equipment.add(Equipment.SMALL_DISK);
         }
         return ClusterShape.of(managers, agents).withElectionTimeout(ELECTION_TIMEOUT).with(equipment);

@@ -1,9 +1,8 @@
 # Removes what is left of the cluster in the folder $1 when standard input ends, which it does however the cluster's owner ends.
-# A line before that asks for less: `folder` leaves the files, `all` leaves everything.
+# The line `folder` before that leaves the files.
 
 folder=$1
 read -r keep
-[ "$keep" = all ] && exit
 
 # By variables that only managers, agents and tasks have: a user's shell or editor may well mention the folder.
 processes() {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,22 +27,16 @@ class ClusterFolderTest {
     }
 
     @Test
-    void leavesWhatItIsToldTo() throws Exception {
-        ClusterFolder running = ClusterFolder.create("mure-test-");
+    void leavesItsFilesIfItIsToldTo() throws Exception {
         ClusterFolder failed = ClusterFolder.create("mure-test-");
-        Process kept = running.start(new ProcessBuilder("cat"));
         Process killed = failed.start(new ProcessBuilder("cat"));
 
-        running.leaveRunning();
         failed.leaveFiles();
 
-        assertThat(end(kept)).isZero();
         assertThat(killed.waitFor()).isEqualTo(137);
-        for (Path left : List.of(running.path(), failed.path())) {
-            assertThat(left).exists();
-            ClusterFolder.sweep(left);
-            assertThat(left).doesNotExist();
-        }
+        assertThat(failed.path()).exists();
+        ClusterFolder.sweep(failed.path());
+        assertThat(failed.path()).doesNotExist();
     }
 
     private static Process waiting(String variable, String value) throws IOException {

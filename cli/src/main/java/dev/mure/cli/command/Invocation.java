@@ -7,6 +7,7 @@ import dev.mure.cli.context.ClientCredentials;
 import dev.mure.cli.context.Contexts;
 import dev.mure.cli.process.Environment;
 import dev.mure.v1.RequestId;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,10 @@ public final class Invocation {
 
     public Environment environment() {
         return environment;
+    }
+
+    public InputStream in() {
+        return environment.in();
     }
 
     public PrintStream out() {

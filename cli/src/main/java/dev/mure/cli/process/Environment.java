@@ -1,5 +1,6 @@
 package dev.mure.cli.process;
 
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.HashMap;
 import java.util.Map;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * All that a run takes from outside.
  *
+ * @param in standard input
  * @param out standard output
  * @param err standard error
  * @param variables environment variables
@@ -17,19 +19,25 @@ import org.jspecify.annotations.Nullable;
  * @param screen what is known of the terminal behind {@code out}
  * @param interrupts what can end the run from outside
  */
-public record Environment(PrintStream out, PrintStream err, Map<String, String> variables, TimeSource time,
+public record Environment(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables,
+        TimeSource time,
         RandomIds ids, Screen screen, Interrupts interrupts) {
 
     /** The same with another variable. */
     public Environment with(String name, String value) {
         Map<String, String> more = new HashMap<>(variables);
         more.put(name, value);
-        return new Environment(out, err, more, time, ids, screen, interrupts);
+        return new Environment(in, out, err, more, time, ids, screen, interrupts);
+    }
+
+    /** The same with another standard input. */
+    public Environment reading(InputStream input) {
+        return new Environment(input, out, err, variables, time, ids, screen, interrupts);
     }
 
     /** The same for a part of the run that must not redraw and that nobody can interrupt alone. */
     public Environment inside(Screen otherScreen) {
-        return new Environment(out, err, variables, time, ids, otherScreen, Interrupts.NONE);
+        return new Environment(in, out, err, variables, time, ids, otherScreen, Interrupts.NONE);
     }
 
     /** The value of an environment variable; null when it is not set or empty. */

@@ -14,6 +14,7 @@ import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.cli.testing.FakeTime;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +59,8 @@ class EndpointsTest {
         PrintStream nowhere = new PrintStream(PrintStream.nullOutputStream());
         Map<String, String> all = new HashMap<>(Map.of("MURE_CONFIG", "/nonexistent"));
         all.putAll(variables);
-        return new Environment(nowhere, nowhere, all, new FakeTime(), RandomIds.UUIDS, Screen.NONE, Interrupts.NONE);
+        return new Environment(InputStream.nullInputStream(), nowhere, nowhere, all, new FakeTime(), RandomIds.UUIDS,
+                Screen.NONE, Interrupts.NONE);
     }
 
     private static Endpoint parse(String text, String source) {

@@ -12,6 +12,7 @@ import dev.mure.v1.ReadLogsResponse;
 import dev.mure.v1.TaskLogLines;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -61,8 +62,10 @@ class StandardStreamTest extends TestWithManager {
                 throw new IOException("No space left on device");
             }
         };
-        return new Mure(new Environment(StandardStream.to(broken, descriptor, true, 8192),
-                new PrintStream(errors, true, StandardCharsets.UTF_8), Map.of("MURE_HOST", manager.address()),
-                TimeSource.SYSTEM, () -> "request", Screen.NONE, Interrupts.NONE)).run(arguments);
+        return new Mure(
+                new Environment(InputStream.nullInputStream(), StandardStream.to(broken, descriptor, true, 8192),
+                        new PrintStream(errors, true, StandardCharsets.UTF_8), Map.of("MURE_HOST", manager.address()),
+                        TimeSource.SYSTEM, () -> "request", Screen.NONE, Interrupts.NONE))
+                .run(arguments);
     }
 }

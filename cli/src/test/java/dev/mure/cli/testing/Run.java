@@ -7,6 +7,7 @@ import dev.mure.cli.process.Interrupts;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -58,8 +59,9 @@ public record Run(ExitCode exitCode, String out, String err) {
         ExitCode exitCode;
         try (PrintStream outStream = new PrintStream(out, false, StandardCharsets.UTF_8);
                 PrintStream errStream = new PrintStream(err, false, StandardCharsets.UTF_8)) {
-            exitCode = new Mure(new Environment(outStream, errStream, new HashMap<>(variables), time,
-                    () -> "request-" + ++ids[0], screen, Interrupts.NONE))
+            exitCode = new Mure(
+                    new Environment(InputStream.nullInputStream(), outStream, errStream, new HashMap<>(variables), time,
+                            () -> "request-" + ++ids[0], screen, Interrupts.NONE))
                     .run(arguments);
         }
         return new Run(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));

@@ -17,6 +17,7 @@ import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Objects;
@@ -81,7 +82,7 @@ public final class Exec implements Command {
     private static ExitCode run(Invocation invocation, ExecRequest first) {
         try (DuplexStream<TaskOutput> stream = invocation.client().streams().exec(first)) {
             if (first.getStart().getCommand().getInput()) {
-                Thread input = new Thread(() -> passInput(stream), "mure-input");
+                Thread input = new Thread(() -> passInput(invocation.in(), stream), "mure-input");
                 input.setDaemon(true);
                 input.start();
             }
@@ -112,10 +113,10 @@ public final class Exec implements Command {
         out.flush();
     }
 
-    private static void passInput(DuplexStream<TaskOutput> stream) {
+    private static void passInput(InputStream in, DuplexStream<TaskOutput> stream) {
         byte[] part = new byte[PART_BYTES];
         try {
-            for (int count = System.in.read(part); count >= 0; count = System.in.read(part)) {
+            for (int count = in.read(part); count >= 0; count = in.read(part)) {
                 send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(part, 0, count)).build());
             }
         } catch (IOException e) {

@@ -12,6 +12,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.node.TextFile;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -34,7 +35,7 @@ final class ContextImport implements Command {
         String file = arguments.get(1);
         Context context;
         try {
-            context = Context.parse(read(file)).named(name);
+            context = Context.parse(read(file, invocation.in())).named(name);
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.FAILURE, "can't read " + file + ": " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {
@@ -47,7 +48,7 @@ final class ContextImport implements Command {
         return ExitCode.OK;
     }
 
-    private static String read(String file) throws IOException {
-        return file.equals("-") ? TextFile.read(System.in, TextFile.MAX_BYTES) : TextFile.read(Path.of(file));
+    private static String read(String file, InputStream in) throws IOException {
+        return file.equals("-") ? TextFile.read(in, TextFile.MAX_BYTES) : TextFile.read(Path.of(file));
     }
 }

@@ -30,9 +30,9 @@ record FileInput(String name, String file) {
         return new FileInput(arguments.getFirst(), arguments.get(1));
     }
 
-    ByteString read(Noun noun) {
+    ByteString read(Noun noun, InputStream standardInput) {
         byte[] bytes;
-        try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
+        try (InputStream in = file.equals("-") ? standardInput : Files.newInputStream(Path.of(file))) {
             bytes = in.readNBytes(noun.maxBytes() + 1);
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.FAILURE, what() + " can't be read: " + PrivateFile.reason(e));

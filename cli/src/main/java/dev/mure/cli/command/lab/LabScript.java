@@ -8,18 +8,39 @@ import dev.mure.docker.ShellWords;
 import dev.mure.node.TextFile;
 import dev.mure.node.template.GoDuration;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** A series of faults, looks and commands, with their times. */
 record LabScript(List<Step> steps) {
-    /** What a line is. */
-    enum Kind {
-        FAULT, STATUS, COMMAND
+    private static final int MAX_PORT = 65_535;
+    /** Its time, if it has one, and the rest. */
+    private static final Pattern LINE = Pattern.compile("(?:(\\+?[0-9]\\S*)\\s*)?(.*)", Pattern.DOTALL);
+    /** A sentence is no words of a shell: it may have an apostrophe. */
+    private static final Pattern SAY = Pattern.compile("say(?:\\s+|$)(.*)", Pattern.DOTALL);
+
+    /** What a line asks for. */
+    sealed interface Action {
+        record Inflict(List<String> fault) implements Action {}
+
+        record Look(boolean waits) implements Action {}
+
+        record Say(String text) implements Action {}
+
+        record BeginLoad(int port) implements Action {}
+
+        /** A command of {@code mure}, with what is piped into it and whether it is to fail. */
+        record Type(List<String> arguments, Optional<String> input, boolean fails) implements Action {}
     }
 
     /**
@@ -27,13 +48,15 @@ record LabScript(List<Step> steps) {
      *
      * @param place file and number, for errors
      * @param at from the script's beginning; it is not done earlier
+     * @param delay from the end of the step before
+     * @param text as it was typed, without its time
      */
-    record Step(String place, Duration at, Kind kind, List<String> words) {}
+    record Step(String place, Duration at, Duration delay, String text, Action action) {}
 
-    static LabScript read(String file) {
+    static LabScript read(String file, InputStream standardInput) {
         try {
             return parse(file,
-                    file.equals("-") ? TextFile.read(System.in, TextFile.MAX_BYTES) : TextFile.read(Path.of(file)));
+                    file.equals("-") ? TextFile.read(standardInput, TextFile.MAX_BYTES) : TextFile.read(Path.of(file)));
         } catch (NoSuchFileException e) {
             throw new WrongUsage("no such script: " + file);
         } catch (IOException | InvalidPathException e) {
@@ -50,7 +73,7 @@ record LabScript(List<Step> steps) {
             }
             String place = file + ", line " + (i + 1);
             try {
-                steps.add(step(place, ShellWords.split(lines.get(i)),
+                steps.add(step(place, lines.get(i),
                         steps.isEmpty() ? Duration.ZERO : steps.getLast().at));
             } catch (InvalidTextException e) {
                 throw new WrongUsage(place + ": expected " + e.expected());
@@ -64,42 +87,69 @@ record LabScript(List<Step> steps) {
         return new LabScript(steps);
     }
 
-    private static Step step(String place, List<String> line, Duration before) {
-        boolean timed = line.getFirst().matches("[0-9].*");
-        Duration at = timed ? time(line.getFirst()) : before;
+    private static Step step(String place, String line, Duration before) {
+        MatchResult parts = LINE.matcher(line).results().findFirst().orElseThrow();
+        String time = Objects.requireNonNullElse(parts.group(1), "+0s");
+        String text = parts.group(2);
+        boolean relative = time.startsWith("+");
+        Duration at = relative ? before : time(time);
         if (at.compareTo(before) < 0) {
-            throw new WrongUsage(
-                    line.getFirst() + " is before the line above: times count from the script's beginning");
+            throw new WrongUsage(time + " is before the line above: times count from the script's beginning,"
+                    + " or with a + from that line");
         }
-        List<String> words = line.subList(timed ? 1 : 0, line.size());
+        return new Step(place, at, relative ? time(time.substring(1)) : Duration.ZERO, text, action(text));
+    }
+
+    private static Action action(String text) {
+        Matcher say = SAY.matcher(text);
+        if (say.matches()) {
+            return new Action.Say(say.group(1));
+        }
+        List<String> words = ShellWords.split(text);
         if (words.isEmpty()) {
             throw new WrongUsage("expected a command after the time");
         }
-        return new Step(place, at, kind(words), words);
-    }
-
-    private static Kind kind(List<String> words) {
         return switch (words.getFirst()) {
-            case "mure" -> {
-                if (words.size() == 1 || words.get(1).equals("lab") || words.get(1).startsWith("-")) {
-                    throw new WrongUsage(
-                            "expected a command for the lab's cluster, such as 'mure service ls'; faults stand without 'mure lab'");
-                }
-                yield Kind.COMMAND;
-            }
+            case "mure", "echo" -> command(words, false);
+            case "!" -> command(words.subList(1, words.size()), true);
+            case "load" -> load(words);
             case "status" -> {
                 if (words.size() > 1 && !words.equals(List.of("status", "--wait"))) {
                     throw new WrongUsage("expected 'status' or 'status --wait'");
                 }
-                yield Kind.STATUS;
+                yield new Action.Look(words.size() > 1);
             }
             case "start", "stop", "run" -> throw new WrongUsage(
                     "'" + words.getFirst() + "' can't be in a script, which works on a lab that runs");
             default -> {
                 Fault _ = Fault.parse(words);
-                yield Kind.FAULT;
+                yield new Action.Inflict(words);
             }
         };
+    }
+
+    private static Action command(List<String> line, boolean fails) {
+        boolean piped = line.indexOf("echo") == 0;
+        int pipe = piped ? line.indexOf("|") : -1;
+        if (piped && pipe < 0) {
+            throw new WrongUsage("expected 'echo TEXT | mure COMMAND'; to print something, write 'say TEXT'");
+        }
+        List<String> words = line.subList(pipe + 1, line.size());
+        if (words.size() < 2 || !words.getFirst().equals("mure") || words.get(1).equals("lab")
+                || words.get(1).startsWith("-")) {
+            throw new WrongUsage(
+                    "expected a command for the lab's cluster, such as 'mure service ls'; faults stand without 'mure lab'");
+        }
+        return new Action.Type(words.subList(1, words.size()),
+                piped ? Optional.of(String.join(" ", line.subList(1, pipe)) + "\n") : Optional.empty(), fails);
+    }
+
+    private static Action load(List<String> words) {
+        int port = words.size() == 2 && words.get(1).matches("[0-9]{1,5}") ? Integer.parseInt(words.get(1)) : 0;
+        if (port < 1 || port > MAX_PORT) {
+            throw new WrongUsage("expected 'load PORT' with a published port, such as 'load 8080'");
+        }
+        return new Action.BeginLoad(port);
     }
 
     private static Duration time(String text) {

@@ -21,7 +21,7 @@ final class LabStart implements Command {
     /** What makes that other process. It says this word or an error, and nothing after that. */
     private static final String KEEPER = "--keeper";
     private static final String READY = "ready";
-    private static final int USUAL = 3;
+    static final int USUAL = 3;
 
     @Override
     public CommandSpec spec() {
@@ -43,19 +43,18 @@ final class LabStart implements Command {
         int agents = count(flags, "--agents", 0, Lab.MOST_AGENTS);
         Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandFailure(ExitCode.FAILURE,
                 "a lab has managers and agents: start it with the launcher bin/mure"));
+        Keeper.Setup setup = new Keeper.Setup(lab.name(), managers, agents, distribution);
         Interrupts interrupts = invocation.environment().interrupts();
         try {
             if (flags.isSet(KEEPER)) {
                 // If whoever waits for that has gone, to say it fails, and the lab ends.
-                Keeper.keep(lab.name(), managers, agents, distribution, interrupts,
+                Keeper.keep(setup, interrupts,
                         _ -> invocation.out().append(READY + "\n").flush());
             } else if (flags.isSet("--foreground")) {
                 interruptWithoutParent(Thread.currentThread());
-                Keeper.keep(lab.name(), managers, agents, distribution, interrupts, lab::print);
+                Keeper.keep(setup, interrupts, lab::print);
             } else {
-                startKeeper(List.of("setsid", distribution.launcher().toString(), "lab", "start", KEEPER,
-                        "--name=" + lab.name(),
-                        "--managers=" + managers, "--agents=" + agents), interrupts);
+                inBackground(setup, interrupts);
                 lab.print(lab.ask(List.of(Keeper.WELCOME)));
             }
             return ExitCode.OK;
@@ -85,9 +84,11 @@ final class LabStart implements Command {
         });
     }
 
-    /** Each of the keeper's waits has a deadline, so this one has too. */
-    private static void startKeeper(List<String> command, Interrupts interrupts) throws IOException {
-        Process keeper = new ProcessBuilder(command).redirectErrorStream(true).start();
+    /** Returns when the lab is ready. Each of the keeper's waits has a deadline, so this one has too. */
+    static void inBackground(Keeper.Setup setup, Interrupts interrupts) throws IOException {
+        Process keeper = new ProcessBuilder("setsid", setup.distribution().launcher().toString(), "lab", "start",
+                KEEPER, "--name=" + setup.name(), "--managers=" + setup.managers(), "--agents=" + setup.agents())
+                .redirectErrorStream(true).start();
         try (Interrupts.Registration _ = interrupts.before(keeper::destroy);
                 BufferedReader said = keeper.inputReader()) {
             String failure = "the lab was killed while it started";

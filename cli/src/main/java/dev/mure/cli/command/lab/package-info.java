@@ -1,4 +1,4 @@
-/** The noun {@code lab}: a cluster on this machine that is there to be broken. */
+/** The noun {@code lab}: a cluster on this machine that is there to be broken, and {@code mure demo}, which is a script for one. */
 @NullMarked
 package dev.mure.cli.command.lab;
 

@@ -36,7 +36,7 @@ final class ComposeFlags {
     static <T> T read(Invocation invocation, boolean interpolate, Function<ComposeProject, T> use) {
         Flags flags = invocation.flags();
         try {
-            ComposeProject project = ComposeProject.load(new ComposeProject.Input(files(flags), System.in,
+            ComposeProject project = ComposeProject.load(new ComposeProject.Input(files(flags), invocation.in(),
                     invocation.environment().variables(), Path.of(""), flags.values("--env-file"),
                     flags.values("--profile"), interpolate));
             T made = use.apply(project);

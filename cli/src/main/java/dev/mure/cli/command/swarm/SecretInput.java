@@ -11,25 +11,21 @@ import java.io.InputStream;
 import java.util.Optional;
 
 /** A secret that the user types, unseen, or that comes through standard input. */
-interface SecretInput {
-    int MAX_BYTES = 4096;
+final class SecretInput {
+    private static final int MAX_BYTES = 4096;
 
-    /**
-     * Asks for it.
-     *
-     * @return the line; empty at the end of input
-     */
-    String ask(String prompt);
+    private SecretInput() {}
 
-    /** From the terminal, else the first line of standard input. */
-    static String read(String prompt) {
-        Optional<Console> terminal = Optional.ofNullable(System.console()).filter(Console::isTerminal);
+    /** From the terminal, else the first line of standard input; empty at the end of input. */
+    static String ask(String prompt, InputStream in) {
+        Optional<Console> terminal =
+                Optional.ofNullable(System.console()).filter(console -> in.equals(System.in) && console.isTerminal());
         if (terminal.isPresent()) {
             char[] typed = terminal.get().readPassword("%s", prompt);
             return typed == null ? "" : new String(typed);
         }
         try {
-            return firstLine(System.in);
+            return firstLine(in);
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.FAILURE, "can't read standard input: " + PrivateFile.reason(e));
         }

@@ -32,7 +32,7 @@ public final class SwarmCommands implements CommandGroup {
             case "join-token" -> new SwarmJoinToken(NodeServices.ofThisMachine());
             case "leave" -> new SwarmLeave(NodeServices.ofThisMachine());
             case "status" -> new SwarmStatus();
-            case "unlock" -> new SwarmUnlock(SecretInput::read);
+            case "unlock" -> new SwarmUnlock();
             case "unlock-key" -> new SwarmUnlockKey();
             case "update" -> new SwarmUpdate();
             default -> null;

@@ -21,12 +21,6 @@ final class SwarmUnlock implements Command {
     private static final Duration START = Duration.ofSeconds(15);
     private static final Duration PAUSE = Duration.ofMillis(100);
 
-    private final SecretInput input;
-
-    SwarmUnlock(SecretInput input) {
-        this.input = input;
-    }
-
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("", "Unlock the manager that is asked.", "",
@@ -39,7 +33,7 @@ final class SwarmUnlock implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        String key = input.ask("Enter unlock key: ").strip();
+        String key = SecretInput.ask("Enter unlock key: ", invocation.in()).strip();
         invocation.client().requireOne("swarm unlock");
         invocation.client().call(UnlockManagerRequest.newBuilder().setUnlockKey(key).build(),
                 UnlockManagerResponse.getDefaultInstance());

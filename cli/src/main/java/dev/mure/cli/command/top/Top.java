@@ -48,7 +48,7 @@ public final class Top implements Command {
         FullScreen screen = new FullScreen(terminal.get(), invocation.out(), coloured);
         try (Interrupts.Registration _ = environment.interrupts().before(screen::close); screen) {
             new LiveTop(invocation.client(), environment.time(), screen, terminal.get().size(), first)
-                    .run(watch, System.in);
+                    .run(watch, invocation.in());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

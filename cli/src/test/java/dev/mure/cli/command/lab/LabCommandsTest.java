@@ -2,15 +2,19 @@ package dev.mure.cli.command.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.cli.command.lab.LabScript.Action;
+import dev.mure.cli.command.lab.LabScript.Step;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.Run;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,7 +60,14 @@ class LabCommandsTest {
         "9s|expected a command after the time",
         "explode m1|unknown command 'explode'",
         "stop|'stop' can't be in a script",
-        "mure lab heal|expected a command for the lab's cluster"
+        "mure lab heal|expected a command for the lab's cluster",
+        "+9 heal|invalid value \"9\" for the time",
+        "! kill m1|expected a command for the lab's cluster",
+        "!|expected a command for the lab's cluster",
+        "echo hello|expected 'echo TEXT",
+        "~echo a | cat~|expected a command for the lab's cluster",
+        "load web|expected 'load PORT'",
+        "load 65536|expected 'load PORT'"
     })
     void aScriptIsReadWholeBeforeItsFirstStep(String line, String message) throws IOException {
         Path script = Files.writeString(folder.resolve("script"), "# first\n5s kill leader\n" + line);
@@ -70,9 +81,37 @@ class LabCommandsTest {
                 Files.writeString(folder.resolve("script"), "1m30s kill m1\r\n\r\nmure service ls --format 'a b'\r\n",
                         StandardCharsets.UTF_16);
 
-        assertThat(LabScript.read(script.toString()).steps()).allMatch(step -> step.at().toSeconds() == 90)
-                .extracting(LabScript.Step::words)
-                .containsExactly(List.of("kill", "m1"), List.of("mure", "service", "ls", "--format", "a b"));
+        assertThat(LabScript.read(script.toString(), InputStream.nullInputStream()).steps())
+                .allMatch(step -> step.at().toSeconds() == 90).extracting(Step::action)
+                .containsExactly(new Action.Inflict(List.of("kill", "m1")),
+                        new Action.Type(List.of("service", "ls", "--format", "a b"), Optional.empty(), false));
+    }
+
+    @Test
+    void aScriptSaysLoadsPipesAndExpectsFailures() {
+        List<Step> steps = LabScript.parse("script", """
+                3s say It's "all" | text
+                +2s load 8080
+                ! echo two  words | mure secret create taken -
+                mure exec web sh '|' echo
+                """).steps();
+
+        assertThat(steps).extracting(Step::action).containsExactly(
+                new Action.Say("It's \"all\" | text"),
+                new Action.BeginLoad(8080),
+                new Action.Type(List.of("secret", "create", "taken", "-"), Optional.of("two words\n"), true),
+                new Action.Type(List.of("exec", "web", "sh", "|", "echo"), Optional.empty(), false));
+        assertThat(steps).extracting(step -> step.at().toSeconds() + "+" + step.delay().toSeconds())
+                .containsExactly("3+0", "3+2", "3+0", "3+0");
+    }
+
+    @Test
+    void theDemoPrintsAScriptThatALabTakes() {
+        Run demo = Run.of(Map.of(), new FakeTime(), "demo", "--script");
+
+        assertThat(demo.out()).doesNotContain("@");
+        assertThat(LabScript.parse("demo", demo.out()).steps()).extracting(Step::action)
+                .contains(new Action.Inflict(List.of("kill", "leader")));
     }
 
     private Run lab(String arguments) {

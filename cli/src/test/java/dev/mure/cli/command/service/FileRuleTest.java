@@ -11,6 +11,7 @@ import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.SecretReference;
+import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -20,8 +21,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What {@code --secret} and {@code --config} take. */
 class FileRuleTest {
 
-    private static final Environment NOWHERE = new Environment(System.out, System.err, Map.of(), TimeSource.SYSTEM,
-            () -> "", Screen.NONE, Interrupts.NONE);
+    private static final Environment NOWHERE =
+            new Environment(InputStream.nullInputStream(), System.out, System.err, Map.of(), TimeSource.SYSTEM,
+                    () -> "", Screen.NONE, Interrupts.NONE);
 
     private static <T> List<T> change(ListFlags.Rule<T> rule, List<T> list, List<String> removed, String... added) {
         return rule.change(list, removed, List.of(added), "--secret-rm", "--secret", NOWHERE);

@@ -13,6 +13,7 @@ import dev.mure.docker.SpecDocument;
 import dev.mure.node.template.Json;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Mount;
+import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -70,7 +71,8 @@ class MountsTest {
 
     private static List<Mount> change(List<String> removed, List<String> added) {
         Environment environment =
-                new Environment(System.out, System.err, new HashMap<>(), TimeSource.SYSTEM, () -> "id",
+                new Environment(InputStream.nullInputStream(), System.out, System.err, new HashMap<>(),
+                        TimeSource.SYSTEM, () -> "id",
                         Screen.NONE, Interrupts.NONE);
         return new Mounts().change(List.of(DATA, CACHE), removed, added, "--mount-rm", "--mount-add", environment);
     }

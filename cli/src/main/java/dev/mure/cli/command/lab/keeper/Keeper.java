@@ -7,6 +7,7 @@ import dev.mure.cli.process.Interrupts;
 import dev.mure.lab.ClusterFolder;
 import dev.mure.lab.Distribution;
 import dev.mure.lab.Lab;
+import dev.mure.lab.LabFailure;
 import dev.mure.lab.LocalCluster;
 import dev.mure.node.template.Document;
 import java.io.IOException;
@@ -38,27 +39,55 @@ public final class Keeper {
         this.welcome = LabReport.welcome(cluster);
     }
 
+    /** Which lab it is to be. */
+    public record Setup(String name, int managers, int agents, Distribution distribution) {}
+
     /**
      * Returns when the lab was stopped.
      *
      * @param ready is told how to reach the cluster
      */
-    public static void keep(String name, int managers, int agents, Distribution distribution, Interrupts interrupts,
-            Consumer<Answer> ready) throws IOException, InterruptedException {
-        try (ClusterFolder folder = ClusterFolder.create(LabSocket.prefix(name));
+    public static void keep(Setup setup, Interrupts interrupts, Consumer<Answer> ready)
+            throws IOException, InterruptedException {
+        try (ClusterFolder folder = ClusterFolder.create(LabSocket.prefix(setup.name()));
                 Interrupts.Registration _ = interrupts.before(folder::close);
                 ServerSocketChannel door = new LabSocket(folder.path()).listen()) {
-            // Only now, so that of two starts at the same time at least one sees the other.
-            if (LabSocket.find(name).size() > 1) {
-                throw new CommandFailure(ExitCode.FAILURE,
-                        "the lab '" + name + "' runs already: end it with 'mure lab stop --name "
-                                + name + "', or give this one another --name");
-            }
-            Keeper keeper = new Keeper(Lab.start(managers, agents, distribution, folder));
-            Thread.ofVirtual().start(() -> keeper.serve(door));
+            Keeper keeper = start(setup, folder, door);
             ready.accept(keeper.welcome);
             keeper.stopped.await();
         }
+    }
+
+    /** Keeps a lab for one piece of work. If that fails the lab's files stay, since its logs say why. */
+    public static void keepDuring(Setup setup, Interrupts interrupts, Runnable work) throws IOException {
+        try (ClusterFolder folder = ClusterFolder.create(LabSocket.prefix(setup.name()));
+                Interrupts.Registration _ = interrupts.before(folder::close);
+                ServerSocketChannel door = new LabSocket(folder.path()).listen();
+                LocalCluster cluster = start(setup, folder, door).cluster) {
+            try {
+                work.run();
+                // Not killed: only a JVM that ends in order writes its AOT cache.
+                cluster.terminate();
+            } catch (CommandFailure | LabFailure e) {
+                if (folder.isClosed()) {
+                    throw new CommandFailure(ExitCode.INTERRUPTED, "interrupted");
+                }
+                folder.leaveFiles();
+                throw new CommandFailure(ExitCode.FAILURE, LabFailure.line(e) + "; see the logs in " + folder.path());
+            }
+        }
+    }
+
+    private static Keeper start(Setup setup, ClusterFolder folder, ServerSocketChannel door) {
+        // Only now that it listens, so that of two starts at the same time at least one sees the other.
+        if (LabSocket.find(setup.name()).size() > 1) {
+            throw new CommandFailure(ExitCode.FAILURE,
+                    "the lab '" + setup.name() + "' runs already: end it with 'mure lab stop --name "
+                            + setup.name() + "', or give this one another --name");
+        }
+        Keeper keeper = new Keeper(Lab.start(setup.managers(), setup.agents(), setup.distribution(), folder));
+        Thread.ofVirtual().start(() -> keeper.serve(door));
+        return keeper;
     }
 
     private void serve(ServerSocketChannel door) {

@@ -1,7 +1,9 @@
 package dev.mure.manager.doors.dispatcher;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.Caller;
+import dev.mure.manager.doors.dispatcher.UnseenChanges.Scope;
 import dev.mure.manager.doors.enrolment.WantedMembership;
 import dev.mure.manager.planning.NeededImages;
 import dev.mure.manager.planning.storage.FormerNodes;
@@ -33,12 +35,13 @@ import dev.mure.v1.TaskStatus;
 import dev.mure.v1.Welcome;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +68,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private final Sessions sessions;
     private final ReportQueue reports;
     private final SharedRoutes routes;
-    private final AtomicBoolean mayConcern = new AtomicBoolean(true);
+    private final UnseenChanges unseen = new UnseenChanges();
     private final Semaphore wakes = new Semaphore(0);
     private final OpenQuestions questions = new OpenQuestions();
     private final AtomicReference<@Nullable Status> ending = new AtomicReference<>();
@@ -79,6 +82,9 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private List<String> managersSent = List.of();
     private Optional<NodeStanding> standingSent = Optional.empty();
     private SharedRoutes.Edition edition = SharedRoutes.Edition.NONE;
+    /** When all of the node's tasks were last compared, and with the state of which index. */
+    private long comparedNanos;
+    private long comparedIndex;
     private long routesSent;
     private volatile long routesTaken;
 
@@ -120,13 +126,19 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
 
     @Override
     public void wake() {
-        mayConcern.set(true);
         wakes.release();
     }
 
-    /** There are other routes and, as far as this call knows, nothing else: they change often, and for all sessions. */
-    void wakeForRoutes() {
-        wakes.release();
+    /** Whatever its agent was told may be otherwise now. */
+    void anythingChanged() {
+        unseen.everything();
+        wake();
+    }
+
+    /** These tasks of its node changed or were forgotten on the way to that state. */
+    void tasksChanged(ClusterState state, Collection<String> taskIds) {
+        unseen.tasks(state, taskIds);
+        wake();
     }
 
     @Override
@@ -263,9 +275,11 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         sendManagers(state);
         sendStanding(state);
         send(assignments.complete(state, FormerNodes.over(state, neighbours)));
-        long comparedIndex = state.index();
+        compared(state);
         while (!over()) {
-            boolean all = mayConcern.getAndSet(false);
+            boolean ready = stream.isReady();
+            // Before the state, which has to be at least as new.
+            Scope scope = ready ? unseen.take() : new Scope.Nothing();
             state = applied.current();
             if (!isOurs(state)) {
                 end(Sessions.tryAnother("the session was lost or a newer one took its place"));
@@ -273,23 +287,39 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             }
             Optional<AgentMessage> message = stream.take();
             message.ifPresent(this::receive);
-            // Whatever no change has woken this session for goes out with a heartbeat; in a cluster at rest those cost no comparison.
-            all |= message.filter(AgentMessage::hasHeartbeat).isPresent() && state.index() != comparedIndex;
-            if (!stream.isReady()) {
-                mayConcern.compareAndSet(false, all);
-            } else {
-                if (all) {
-                    comparedIndex = state.index();
-                    sendAcknowledgement();
-                    sendManagers(state);
-                    sendStanding(state);
-                    send(assignments.changes(state));
-                    questions.next().ifPresent(this::send);
-                }
+            if (ready) {
+                sendAcknowledgement();
+                sendChanges(scope, state, assignments);
+                questions.next().ifPresent(this::send);
                 sendRoutes(state);
+            }
+            if (message.isPresent() && callsForComparison(message.get(), state)) {
+                anythingChanged();
             }
             await();
         }
+    }
+
+    /** Whatever no change has woken this session for goes out about once a heartbeat; in a cluster at rest those cost no comparison. */
+    private boolean callsForComparison(AgentMessage message, ClusterState state) {
+        return state.index() != comparedIndex && (message.hasHeartbeat()
+                || sessions.nanoTime() - comparedNanos > Durations.toNanos(sessions.timing().heartbeatPeriod(state)));
+    }
+
+    private void sendChanges(Scope scope, ClusterState state, NodeAssignments assignments) {
+        if (scope instanceof Scope.Everything) {
+            sendManagers(state);
+            sendStanding(state);
+            send(assignments.changes(state));
+            compared(state);
+        } else if (scope instanceof Scope.Tasks(ClusterState then, Set<String> ids) && then.index() > comparedIndex) {
+            send(assignments.changes(then, ids));
+        }
+    }
+
+    private void compared(ClusterState state) {
+        comparedIndex = state.index();
+        comparedNanos = sessions.nanoTime();
     }
 
     private void send(AgentQuestion question) {

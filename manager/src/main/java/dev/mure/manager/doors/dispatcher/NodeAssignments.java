@@ -22,9 +22,11 @@ import dev.mure.v1.TaskState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +34,11 @@ import org.jspecify.annotations.Nullable;
  * how many changes lie between two looks. Used by one thread.
  */
 final class NodeAssignments {
+    private static final Comparator<Task> OLDEST_FIRST =
+            Comparator.comparingLong((Task task) -> task.getMeta().getCreatedVersion()).thenComparing(Task::getId);
 
     private final String nodeId;
-    private Map<String, Assignment> sent = new HashMap<>();
+    private final Map<String, Assignment> sent = new HashMap<>();
     private NodeFiles files = new NodeFiles();
     private Set<String> volumesSent = Set.of();
     /** As it was when they were looked for. */
@@ -51,7 +55,7 @@ final class NodeAssignments {
      *            whose containers go first
      */
     List<Assignments> complete(ClusterState state, List<String> formerNodes) {
-        sent = new HashMap<>();
+        sent.clear();
         files = new NodeFiles();
         volumesSent = Set.of();
         volumesSeen = ClusterState.empty();
@@ -83,25 +87,35 @@ final class NodeAssignments {
 
     /** What differs from what was sent; nothing if nothing does. */
     List<Assignments> changes(ClusterState state) {
-        Map<String, Assignment> next = new HashMap<>();
-        List<Assignment> changed = new ArrayList<>();
         List<Task> tasks = tasks(state);
+        return changes(state, tasks, sent.keySet(), files(state, tasks));
+    }
+
+    /** The same where only these tasks have changed since the last look. */
+    List<Assignments> changes(ClusterState state, Set<String> taskIds) {
+        List<Task> tasks = toTell(state, taskIds.stream().flatMap(id -> state.task(id).stream()));
+        // Which files a node needs follows from all its tasks.
+        boolean withFiles = !files.isEmpty() || tasks.stream().anyMatch(task -> NodeFiles.hasAny(state, task));
+        return changes(state, tasks, taskIds, withFiles ? files(state, tasks(state)) : List.of());
+    }
+
+    /** @param maybeGone ids that are no longer to be known unless they are among the tasks */
+    private List<Assignments> changes(ClusterState state, List<Task> tasks, Set<String> maybeGone,
+            List<Assignments.Builder> fileMessages) {
+        Set<String> gone = new HashSet<>(maybeGone);
+        List<Assignment> changed = new ArrayList<>();
         for (Task task : tasks) {
+            gone.remove(task.getId());
             Assignment assignment = assignment(state, task);
             Assignment comparable = comparable(assignment);
-            next.put(task.getId(), comparable);
-            if (!isKnown(comparable, sent.get(task.getId()))) {
+            if (!isKnown(comparable, sent.put(task.getId(), comparable))) {
                 changed.add(assignment);
             }
         }
-        List<String> forgotten = sent.keySet()
-                .stream()
-                .filter(id -> !next.containsKey(id) && state.task(id).isEmpty())
-                .sorted()
-                .toList();
-        sent = next;
-        List<Assignments> messages =
-                new ArrayList<>(files(state, tasks).stream().map(Assignments.Builder::build).toList());
+        List<String> forgotten =
+                gone.stream().filter(id -> sent.containsKey(id) && state.task(id).isEmpty()).sorted().toList();
+        gone.forEach(sent::remove);
+        List<Assignments> messages = new ArrayList<>(fileMessages.stream().map(Assignments.Builder::build).toList());
         List<String> volumes = volumesToDelete(state);
         if (changed.isEmpty() && forgotten.isEmpty() && volumes.isEmpty()) {
             return messages;
@@ -129,15 +143,17 @@ final class NodeAssignments {
         return volumesSent.stream().filter(name -> !before.contains(name)).toList();
     }
 
+    private List<Task> tasks(ClusterState state) {
+        return toTell(state, state.tasksOnNode(nodeId).stream());
+    }
+
     /**
      * The oldest first: a task may have to wait for the end of an older one, which the agent must know by then. Those that the agent would
      * make otherwise than they ask for are left out; they are about to be moved.
      */
-    private List<Task> tasks(ClusterState state) {
-        return state.tasksOnNode(nodeId)
-                .stream()
-                .filter(task -> !AgentAbility.lacking(state, task))
-                .sorted(Comparator.comparingLong(task -> task.getMeta().getCreatedVersion()))
+    private List<Task> toTell(ClusterState state, Stream<Task> tasks) {
+        return tasks.filter(task -> task.getNodeId().equals(nodeId) && !AgentAbility.lacking(state, task))
+                .sorted(OLDEST_FIRST)
                 .toList();
     }
 

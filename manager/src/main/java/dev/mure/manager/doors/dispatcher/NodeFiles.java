@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * What one session has sent of secrets and configs: a node gets those of the tasks that it is to run, each once, and is told when it needs one
@@ -28,8 +29,7 @@ final class NodeFiles {
         TreeMap<String, ByteString> needed = new TreeMap<>();
         for (Task task : tasks) {
             if (TaskStates.wanted(task) && !TaskStates.ended(task)) {
-                state.revision(task.getServiceId(), task.getRevision()).map(Revision::getTask).stream()
-                        .flatMap(FileReference::in)
+                references(state, task)
                         .forEach(reference -> reference.in(state)
                                 .ifPresent(file -> needed.put(file.getId(), dataOf(file))));
             }
@@ -44,6 +44,20 @@ final class NodeFiles {
                 .forEach(id -> changes.add(FileContent.newBuilder().setId(id).build()));
         sent = new HashSet<>(needed.keySet());
         return changes;
+    }
+
+    /** Whether the node holds none. */
+    boolean isEmpty() {
+        return sent.isEmpty();
+    }
+
+    static boolean hasAny(ClusterState state, Task task) {
+        return references(state, task).findAny().isPresent();
+    }
+
+    private static Stream<FileReference> references(ClusterState state, Task task) {
+        return state.revision(task.getServiceId(), task.getRevision()).map(Revision::getTask).stream()
+                .flatMap(FileReference::in);
     }
 
     private static ByteString dataOf(NamedObject file) {

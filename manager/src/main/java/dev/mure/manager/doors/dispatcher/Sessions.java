@@ -13,6 +13,8 @@ import dev.mure.v1.SessionLost;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeHolder;
 import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -153,16 +156,17 @@ final class Sessions {
     /** Wakes the sessions that a change concerns, and reports what is lost. */
     void changed(ClusterState state, StateDelta delta) {
         if (delta.restored()) {
-            all.forEach(AgentSession::wake);
+            all.forEach(AgentSession::anythingChanged);
             reportLosses(state);
             return;
         }
         boolean managersMayDiffer =
                 delta.nodes().stream().anyMatch(id -> state.node(id).map(Node::hasManager).orElse(true));
         if (managersMayDiffer || delta.cluster()) {
-            all.forEach(AgentSession::wake);
+            all.forEach(AgentSession::anythingChanged);
         } else {
-            concerned(state, delta).map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::wake);
+            concerned(state, delta).map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::anythingChanged);
+            changedTasks(state, delta).forEach((session, ids) -> session.tasksChanged(state, ids));
         }
         seenIndex = state.index();
         for (String id : delta.nodes()) {
@@ -173,33 +177,42 @@ final class Sessions {
     /** Returns how many sessions have other routes to send. */
     int routesChanged(ClusterState state, StateDelta delta) {
         if (routes.changed(state, delta)) {
-            all.forEach(AgentSession::wakeForRoutes);
+            all.forEach(AgentSession::wake);
             return size();
         }
         // A new session waits for routes that are as new as its opening.
-        delta.nodes().stream().map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::wakeForRoutes);
+        delta.nodes().stream().map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::wake);
         return 0;
     }
 
-    /** The ids of the nodes whose agents have something to be told. */
+    private Map<AgentSession, List<String>> changedTasks(ClusterState state, StateDelta delta) {
+        Map<AgentSession, List<String>> tasks = new HashMap<>();
+        BiConsumer<String, String> add = (taskId, nodeId) -> of(nodeId)
+                .ifPresent(session -> tasks.computeIfAbsent(session, _ -> new ArrayList<>()).add(taskId));
+        delta.tasks().forEach(id -> state.task(id).ifPresent(task -> add.accept(id, task.getNodeId())));
+        delta.forgotten().forEach(add);
+        return tasks;
+    }
+
+    /** The ids of the nodes for which more has changed than their tasks. */
     private Stream<String> concerned(ClusterState state, StateDelta delta) {
-        Stream<String> withTasks = delta.tasks().stream().flatMap(id -> state.task(id).stream()).map(Task::getNodeId);
         Stream<String> withVolumes = delta.objects()
                 .stream()
                 .flatMap(id -> state.object(id).stream())
                 .flatMap(object -> object.getVolume().getHoldersList().stream())
                 .filter(VolumeHolder::getDeleting)
                 .map(VolumeHolder::getNodeId);
-        // Agents know the published ports of their tasks' services.
+        // Agents know the published ports of their tasks' services, and a revision's policies are changed in place.
         Stream<String> withServices = delta.services()
                 .stream()
                 .flatMap(id -> state.service(id).stream())
-                .filter(service -> service.getMeta().getVersion() > seenIndex)
+                .filter(service -> service.getMeta().getVersion() > seenIndex || state.revisionsOf(service.getId())
+                        .stream().anyMatch(revision -> revision.getMeta().getVersion() > seenIndex))
                 .flatMap(service -> state.tasksOfService(service.getId()).stream())
                 .map(Task::getNodeId);
         Stream<String> withLogins = ServiceLogins.concerned(state, delta.objects()).map(Task::getNodeId);
         return Stream
-                .of(delta.nodes().stream(), delta.forgotten().values().stream(), withTasks, withVolumes, withServices,
+                .of(delta.nodes().stream(), withVolumes, withServices,
                         withLogins)
                 .flatMap(nodes -> nodes)
                 .distinct();

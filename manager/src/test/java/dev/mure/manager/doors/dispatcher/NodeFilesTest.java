@@ -22,7 +22,11 @@ import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -102,6 +106,44 @@ class NodeFilesTest {
                 SetDesiredState.newBuilder().setTaskId("t2").setState(TaskState.TASK_STATE_SHUTDOWN)).build());
         assertThat(files(assignments.changes(state.current()))).containsExactly("-db-2");
         assertThat(assignments.changes(state.current())).isEmpty();
+    }
+
+    @Test
+    void toLookAtTheChangedTasksAloneTellsAsMuchAsToLookAtAll() {
+        secret("db-2", 3);
+        revision(2, "db-2");
+        revision(3);
+        NodeAssignments thorough = new NodeAssignments("n1");
+        thorough.complete(state.current(), List.of());
+        assignments.complete(state.current(), List.of());
+        Random random = new Random(1);
+        List<Assignments> told = new ArrayList<>();
+
+        for (int look = 0; look < 300; look++) {
+            Set<String> changed = new HashSet<>();
+            for (int count = random.nextInt(4); count > 0; count--) {
+                String id = "t" + random.nextInt(6);
+                changeSomehow(id, random);
+                changed.add(id);
+            }
+            List<Assignments> messages = assignments.changes(state.current(), changed);
+            assertThat(messages).as("look %d", look).isEqualTo(thorough.changes(state.current()));
+            told.addAll(messages);
+        }
+
+        assertThat(files(told)).contains("db-1", "-db-1", "db-2", "-db-2");
+        assertThat(told).anyMatch(message -> message.getForgottenTaskIdsCount() > 0);
+    }
+
+    private void changeSomehow(String id, Random random) {
+        if (state.current().task(id).isEmpty()) {
+            task(id, 1 + random.nextInt(3), id.equals("t0") ? "n2" : "n1");
+        } else if (random.nextBoolean()) {
+            state.apply(Mutation.newBuilder().setRemoveTask(id).build());
+        } else {
+            state.apply(Mutation.newBuilder().setSetDesiredState(
+                    SetDesiredState.newBuilder().setTaskId(id).setState(TaskState.TASK_STATE_SHUTDOWN)).build());
+        }
     }
 
     @Test

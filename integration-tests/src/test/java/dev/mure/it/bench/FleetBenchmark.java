@@ -31,6 +31,8 @@ final class FleetBenchmark implements Benchmark {
     private static final int SERVICES = 200;
     private static final int UPDATED_TASKS = 1_000;
     private static final int PARALLELISM = 20;
+    /** One after the other: how long it takes depends on when the last heartbeat went out. */
+    private static final int DEAD_NODES = 3;
     private static final String UPDATED = "updated";
     private static final Duration REST = Duration.ofSeconds(10);
     private static final Duration LIMIT = Duration.ofMinutes(5);
@@ -70,7 +72,9 @@ final class FleetBenchmark implements Benchmark {
                 new PageFigures(cluster, "service-0").measure(json);
             }
             run.update();
-            run.killNodes("dead_node", 1);
+            for (int i = 1; i <= DEAD_NODES; i++) {
+                run.killNodes("dead_node_" + i, 1);
+            }
             run.killNodes("dead_tenth", agents / 10);
             run.count("elections_without_a_fault", cluster.reader().cluster().getTerm() - term);
             run.killLeader();
@@ -122,7 +126,11 @@ final class FleetBenchmark implements Benchmark {
         }
 
         void killNodes(String name, int count) {
-            time(name + "_tasks_elsewhere_s", () -> fleet.kill(count), () -> fleet.running() == tasks);
+            long started = fleet.started();
+            long begun = System.nanoTime();
+            time(name + "_first_task_s", () -> fleet.kill(count), () -> fleet.started() > started);
+            await(name).atMost(LIMIT).until(() -> fleet.running() == tasks);
+            note(name + "_tasks_elsewhere_s", (System.nanoTime() - begun) / 1e9);
         }
 
         /** Its heap is looked at last, since that stops it for long enough to be voted out. */

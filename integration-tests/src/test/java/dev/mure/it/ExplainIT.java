@@ -60,9 +60,11 @@ class ExplainIT {
         explained("picky", "not met: node.labels.disk==ssd", "mure node update --label-add disk=ssd ");
         explained("missing", "exec: \"no-such-program\": executable file not found", "--entrypoint COMMAND missing");
         explained("door4", "port 18080 is held by door", "published=18081");
-        assertThat(mure.run("explain", "--format", "{{.Cause}}").succeeded().lines())
-                .contains("image-missing", "program-ended", "no-cpus", "constraint-not-met", "command-missing",
-                        "port-taken");
+        // The task that crashes runs for a moment at each restart.
+        Commands.awaiting("all causes at once")
+                .untilAsserted(() -> assertThat(mure.run("explain", "--format", "{{.Cause}}").succeeded().lines())
+                        .contains("image-missing", "program-ended", "no-cpus", "constraint-not-met", "command-missing",
+                                "port-taken"));
         assertThat(mure.run("explain", "nothing").err()).isEqualTo("mure: no such service, node or task: nothing\n");
     }
 

@@ -236,7 +236,10 @@ final class Agent {
         }
     }
 
-    /** Managers that have not heard of the node yet don't serve it. */
+    /**
+     * Managers that have not heard of the node yet don't serve it. Those that it joined by stand for all until a session names them: the agent may
+     * end before that, and be started without any.
+     */
     private void remember(Joined joined) throws WrongClusterException, IOException {
         String clusterId = joined.credentials().identity().clusterId();
         ClusterRecord known = cluster.record();
@@ -245,7 +248,8 @@ final class Agent {
                     + clusterId + ", the containers of this node belong to cluster " + known.clusterId());
         }
         if (known.clusterId().isEmpty()) {
-            cluster.update(record -> record.joined(clusterId).served(joined.clusterEpoch(), joined.index()));
+            cluster.update(record -> record.joined(clusterId).withManagers(join).served(joined.clusterEpoch(),
+                    joined.index()));
             cluster.flush();
             log.info("Joined cluster {}", clusterId);
         }

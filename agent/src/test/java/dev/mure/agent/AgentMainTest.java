@@ -143,6 +143,22 @@ class AgentMainTest {
         }
     }
 
+    /** This manager never says which managers there are. */
+    @Test
+    void anAgentThatIsKilledRightAfterItJoinedFindsItsWayBack() throws Exception {
+        Files.createDirectories(folder.resolve("images"));
+        try (FakeManager manager = FakeManager.onLoopback("cluster")) {
+            manager.letIn(folder.resolve("data"));
+            Process first = launch("first", manager);
+            String node = manager.session().hello().getNodeId();
+            first.destroyForcibly().waitFor();
+
+            launch("second", List.of(), "127.0.0.1:" + freePort());
+
+            assertThat(manager.session().hello().getNodeId()).isEqualTo(node);
+        }
+    }
+
     /** A machine often has one disk for all, so there is no room for temporary files either. */
     @Test
     void anAgentStartsOnAFullDiskAndWhatRunsGoesOn() throws Exception {
@@ -160,7 +176,7 @@ class AgentMainTest {
             disk.fill();
             first.destroyForcibly().waitFor();
 
-            launch("second", List.of("-Djava.io.tmpdir=" + data), manager);
+            launch("second", List.of("-Djava.io.tmpdir=" + data), manager.hostAndPort());
             FakeSession next = manager.session();
             assertThat(next.hello().getHeldTaskIdsList()).containsExactly("task1");
             next.assign(order("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING));
@@ -293,10 +309,10 @@ class AgentMainTest {
     }
 
     private Process launch(String name, FakeManager manager, String... flags) throws IOException {
-        return launch(name, List.of(), manager, flags);
+        return launch(name, List.of(), manager.hostAndPort(), flags);
     }
 
-    private Process launch(String name, List<String> options, FakeManager manager, String... flags)
+    private Process launch(String name, List<String> options, String join, String... flags)
             throws IOException {
         List<String> command = new ArrayList<>(List.of(JAVA));
         command.addAll(options);
@@ -304,7 +320,7 @@ class AgentMainTest {
                 "--enable-native-access=ALL-UNNAMED",
                 "-Dlogback.configurationFile=logback.xml", "-cp", System.getProperty("java.class.path"),
                 AgentMain.class.getName(), "--data-dir",
-                folder.resolve("data").toString(), "--name", "worker", "--join", manager.hostAndPort(),
+                folder.resolve("data").toString(), "--name", "worker", "--join", join,
                 "--runtime",
                 "process",
                 "--images", folder.resolve("images").toString()));

@@ -173,7 +173,7 @@ final class ManagerCommand implements Callable<Integer> {
             return AdvertisedAddress.among(NetworkLink.ofThisMachine());
         }
         List<String> managers = new ArrayList<>(join);
-        managers.addAll(new StandbyFile(folder).read().orElse(List.of()));
+        managers.addAll(new StandbyFile(folder).read().managers());
         return AdvertisedAddress.towards(managers).orElse(AdvertisedAddress.LOOPBACK);
     }
 

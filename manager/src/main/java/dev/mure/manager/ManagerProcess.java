@@ -119,8 +119,13 @@ final class ManagerProcess {
         }
         // Of one that was killed. Commands would ask there, wherever this one listens.
         Files.deleteIfExists(folder.resolve(ManagerSocket.NAME));
+        StandbyFile standby = new StandbyFile(folder);
+        if (new CredentialFile(folder).read().isEmpty()) {
+            // The node has left the cluster in which it stood by.
+            standby.delete();
+        }
         // Who stands by listens only when it is called.
-        if (!fresh && !options.standby() && new StandbyFile(folder).read().isEmpty()) {
+        if (!fresh && !options.standby() && !standby.read().demoted()) {
             ListeningPorts.requireFree(options);
         }
         requireSpace(folder);
@@ -215,6 +220,8 @@ final class ManagerProcess {
             forgetFailedJoin(folder);
             throw manager.disowned().isDone() ? disowned(manager) : alone ? unfound(e) : e;
         }
+        // Not at the promotion: a start that ends before this line has to find the way here again.
+        new StandbyFile(folder).delete();
         told.write(folder);
         ReadyNotice.tell();
         log.info("Manager {} ({}) is ready: {}, gRPC {}, Raft {}", options.name(), nodeId, options.socketPath(),
@@ -412,7 +419,7 @@ final class ManagerProcess {
 
     /** The folder is a worker's from now on; what the manager held is kept beside. */
     private void standBy(DataFolder folder, RaftIdentity identity, List<String> managers) throws IOException {
-        new StandbyFile(folder).write(managers);
+        new StandbyFile(folder).write(new StandbyFile.Note(managers, true));
         log.info("This node was made a worker; what its manager held is kept in {}", retire(folder, identity));
     }
 

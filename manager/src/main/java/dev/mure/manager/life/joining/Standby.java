@@ -57,12 +57,12 @@ public final class Standby {
         this.nodeId = nodeId;
         this.file = new StandbyFile(folder);
         this.random = random;
-        this.managers = merged(file.read().orElse(List.of()), options.join());
+        this.managers = merged(file.read().managers(), options.join());
     }
 
     /** Whether the process has to wait: the node was made a worker, or it is one and the process was started to wait. */
     public boolean isCalledFor() throws IOException {
-        return file.read().isPresent() || (options.standby() && ManagerCertificate.find(folder).isEmpty());
+        return file.read().demoted() || (options.standby() && ManagerCertificate.find(folder).isEmpty());
     }
 
     /** The managers that are known by now, HOST:PORT. */
@@ -113,7 +113,6 @@ public final class Standby {
                 standing.ifPresent(renewal::want);
                 promoted = standing.filter(wanted -> wanted.role() == NodeRole.MANAGER).isPresent();
                 if (promoted && standing.orElseThrow().fits(tls.credentials())) {
-                    file.delete();
                     log.info("This node was made a manager");
                     return tls.credentials();
                 }
@@ -148,11 +147,13 @@ public final class Standby {
         return Optional.empty();
     }
 
-    private void learn(List<String> now) throws IOException {
+    private void learn(List<String> now) {
         if (!now.isEmpty() && !managers.equals(merged(now, options.join()))) {
             managers = merged(now, options.join());
-            if (file.read().isPresent()) {
-                file.write(managers);
+            try {
+                file.write(new StandbyFile.Note(managers, file.read().demoted()));
+            } catch (IOException e) {
+                log.warn("After a restart this node will not know of today's managers: {}", e.toString());
             }
         }
     }

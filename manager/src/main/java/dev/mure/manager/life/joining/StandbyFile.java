@@ -6,15 +6,27 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.Stream;
 
-/**
- * Notes in the data folder that its manager was made a worker, with the managers that may know when it is to be one again: a restart
- * must not make it one, whatever it was started with.
- */
+/** What a worker's manager keeps in the data folder until it is one of the managers: its options may be years old by then. */
 public final class StandbyFile {
 
+    /**
+     * What the file says.
+     *
+     * @param managers that may know when the node is promoted, HOST:PORT
+     * @param demoted it was a manager: a restart must not make it one again, whatever it is started with
+     */
+    public record Note(List<String> managers, boolean demoted) {
+
+        public Note {
+            managers = List.copyOf(managers);
+        }
+    }
+
     private static final String MANAGERS = "managers=";
+    /** Earlier builds wrote the file for demoted nodes only, so the others are marked. */
+    private static final String NOT_DEMOTED = "demoted=false";
 
     private final Path file;
 
@@ -26,21 +38,24 @@ public final class StandbyFile {
         file = dataDir.resolve("standby");
     }
 
-    /** The managers, HOST:PORT; empty if the node is not one that was made a worker. */
-    public Optional<List<String>> read() throws IOException {
+    /** Without a file no manager is known, and the node was not demoted. */
+    public Note read() throws IOException {
         if (!Files.exists(file)) {
-            return Optional.empty();
+            return new Note(List.of(), false);
         }
-        String text = Files.readString(file).strip();
-        String managers = text.startsWith(MANAGERS) ? text.substring(MANAGERS.length()) : "";
-        return Optional.of(managers.isEmpty() ? List.of() : List.of(managers.split(",", -1)));
+        List<String> lines = Files.readString(file).lines().map(String::strip).toList();
+        List<String> managers = lines.stream().filter(line -> line.startsWith(MANAGERS))
+                .flatMap(line -> Stream.of(line.substring(MANAGERS.length()).split(",", -1)))
+                .filter(address -> !address.isEmpty()).toList();
+        return new Note(managers, !lines.contains(NOT_DEMOTED));
     }
 
-    public void write(List<String> managers) throws IOException {
-        DurableFile.replace(file, MANAGERS + String.join(",", managers) + "\n");
+    public void write(Note note) throws IOException {
+        DurableFile.replace(file,
+                (note.demoted() ? "" : NOT_DEMOTED + "\n") + MANAGERS + String.join(",", note.managers()) + "\n");
     }
 
-    void delete() throws IOException {
+    public void delete() throws IOException {
         Files.deleteIfExists(file);
     }
 }

@@ -3,36 +3,47 @@ package dev.mure.cli.command.lab;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.mure.cli.process.TimeSource;
+import dev.mure.node.template.GoDuration;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Sends requests to a published port all the time, each on a connection of its own, and counts those that got no answer. */
 final class Load {
     private static final Duration PAUSE = Duration.ofMillis(10);
-    private static final int LIMIT_MILLIS = 30_000;
+    private static final Duration USUAL_LIMIT = Duration.ofSeconds(30);
     private static final byte[] REQUEST =
             "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".getBytes(US_ASCII);
     private static final String STATUS_BEGIN = "HTTP/1.1 200";
 
     private final int port;
+    private final Duration limit;
     private final Thread thread = Thread.ofPlatform().daemon().name("mure-load").unstarted(this::send);
     private volatile boolean ended;
     private int sent;
     private int lost;
     private String firstLoss = "";
 
-    private Load(int port) {
+    private Load(int port, Duration limit) {
         this.port = port;
+        this.limit = limit;
     }
 
     static Load begin(int port) {
-        Load load = new Load(port);
+        return begin(port, USUAL_LIMIT);
+    }
+
+    /** @param limit for one request, until the end of its answer */
+    static Load begin(int port, Duration limit) {
+        Load load = new Load(port, limit);
         load.thread.start();
         return load;
     }
@@ -46,9 +57,13 @@ final class Load {
 
     /** What went wrong. Nodes of one machine share it: the first agent to listen answers for all. */
     private Optional<String> request() {
-        try (Socket socket = new Socket()) {
-            socket.setSoTimeout(LIMIT_MILLIS);
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), LIMIT_MILLIS);
+        Socket socket = new Socket();
+        // A timeout of the socket would count for each read, and let an answer go on for ever.
+        CompletableFuture<Void> answered =
+                new CompletableFuture<Void>().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = answered.whenComplete((_, _) -> close(socket));
+        try {
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             socket.getOutputStream().write(REQUEST);
             InputStream answer = socket.getInputStream();
             String status = new String(answer.readNBytes(STATUS_BEGIN.length()), US_ASCII);
@@ -58,7 +73,19 @@ final class Load {
             }
             return status.matches(".* [23]..") ? Optional.empty() : Optional.of(status);
         } catch (IOException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+            return Optional.of(answered.isDone()
+                    ? "no whole answer within " + GoDuration.print(limit)
+                    : String.valueOf(e.getMessage()));
+        } finally {
+            answered.complete(null);
+        }
+    }
+
+    private static void close(Socket socket) {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -73,7 +100,7 @@ final class Load {
     String end() {
         ended = true;
         try {
-            thread.join(2L * LIMIT_MILLIS);
+            thread.join();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -86,7 +86,6 @@ public record Demo(Program program) implements Command {
     }
 
     private void show(NamedLab lab, String script) {
-        lab.print(lab.ask(List.of(Keeper.WELCOME)));
         ScriptRun.run(LabScript.parse(SCRIPT, script), lab, program);
     }
 
@@ -96,6 +95,7 @@ public record Demo(Program program) implements Command {
         LabStart.inBackground(setup, interrupts);
         String stop = "mure lab stop --name " + lab.name();
         try (Interrupts.Registration _ = interrupts.before(() -> lab.ask(List.of(Keeper.STOP)))) {
+            lab.print(lab.ask(List.of(Keeper.WELCOME)));
             show(lab, script);
         } catch (CommandFailure e) {
             throw new CommandFailure(ExitCode.FAILURE, e.getMessage() + "; the lab goes on until '" + stop + "'");

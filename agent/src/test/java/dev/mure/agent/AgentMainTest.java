@@ -253,6 +253,20 @@ class AgentMainTest {
     }
 
     @Test
+    void whyOneManagerIsOfNoUseDoesNotHideWhatAnotherSays() throws Exception {
+        Files.createDirectories(folder.resolve("images"));
+        try (FakeManager manager = FakeManager.onLoopback("cluster");
+                FakeManager other = FakeManager.onLoopback("cluster")) {
+            manager.letIn(folder.resolve("data"));
+
+            launch("agent", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
+
+            Awaitility.await().atMost(SOON).untilAsserted(() -> assertThat(folder.resolve("agent.err")).content()
+                    .contains("Connection refused", "of a root that replaced its old one"));
+        }
+    }
+
+    @Test
     void aTokenOfAnotherClusterIsNotHandedOver() throws Exception {
         CertificateAuthority other = CertificateAuthority.create("other", new SecureRandom(), Instant.now());
         JoinToken token = JoinToken.of(other.root(), JoinToken.newSecret(new SecureRandom()));

@@ -23,9 +23,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -50,6 +52,8 @@ public final class SessionClient {
     private static final Duration GOODBYE_LIMIT = Duration.ofSeconds(1);
     private static final Duration DEFAULT_HEARTBEAT = Duration.ofSeconds(1);
     private static final Duration MIN_HEARTBEAT = Duration.ofMillis(10);
+    /** Of one outage. A reason that has a time in it is a new one at each try. */
+    private static final int MOST_COMPLAINTS = 20;
 
     private final String nodeId;
     private final String nodeName;
@@ -69,7 +73,7 @@ public final class SessionClient {
 
     // Only the thread of run().
     private int fruitless;
-    private boolean complained;
+    private final Set<String> complaints = new HashSet<>();
 
     /**
      * Does not connect yet.
@@ -166,7 +170,7 @@ public final class SessionClient {
             log.info("Session {} with manager {}", welcome.getSessionId(), manager);
             roster.served(manager);
             fruitless = 0;
-            complained = false;
+            complaints.clear();
             try {
                 serve(channel, stream, heartbeatPeriod(welcome), hello.getDescription());
             } finally {
@@ -374,13 +378,12 @@ public final class SessionClient {
         Thread.sleep(Duration.ofNanos(longest / 2 + random.nextLong(longest / 2 + 1)));
     }
 
-    /** Once per outage; a long one is repeated by whoever looks at the node's state. */
+    /** Each reason once per outage: the first is often not the cause, which only another manager gives. */
     private void complain(String what) {
-        if (complained) {
-            log.debug("No session: {}", what);
-        } else {
-            complained = true;
+        if (complaints.size() < MOST_COMPLAINTS && complaints.add(what)) {
             log.warn("No session, trying on: {}", what);
+        } else {
+            log.debug("No session: {}", what);
         }
     }
 }

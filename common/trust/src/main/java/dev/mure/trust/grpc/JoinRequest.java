@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
@@ -113,14 +114,14 @@ public record JoinRequest(DataFolder folder, String nodeId, String nodeName, Opt
                 .orElseGet(() -> GrpcTls.joining(token));
         Deadline remindAt = Deadline.in(REMIND);
         while (true) {
-            String why = "";
+            StringJoiner why = new StringJoiner("; ");
             for (String manager : managers) {
                 try {
                     return ask(enrolment, worthless, tls, manager);
                 } catch (StatusRuntimeException e) {
                     refuseIfFinal(manager, e);
-                    why = manager + Distrust.in(e).map(reason -> ": " + reason)
-                            .orElseGet(() -> " answers " + line(e.getStatus()));
+                    why.add(manager + Distrust.in(e).map(reason -> ": " + reason)
+                            .orElseGet(() -> " answers " + line(e.getStatus())));
                 }
             }
             if (deadline.isOver()) {

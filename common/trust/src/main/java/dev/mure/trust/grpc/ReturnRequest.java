@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.StringJoiner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,7 +49,7 @@ public record ReturnRequest(DataFolder folder, List<String> managers) {
         SslContext tls = GrpcTls.unshown(new NodeTls(present));
         Deadline remindAt = Deadline.in(Duration.ZERO);
         while (true) {
-            String why = "";
+            StringJoiner why = new StringJoiner("; ");
             for (String manager : managers) {
                 try {
                     Optional<Credentials> good = ask(manager, tls);
@@ -58,10 +59,10 @@ public record ReturnRequest(DataFolder folder, List<String> managers) {
                 } catch (UnknownKeyException e) {
                     throw e;
                 } catch (IOException e) {
-                    why = manager + ": " + e.getMessage();
+                    why.add(manager + ": " + e.getMessage());
                 }
             }
-            if (!why.isEmpty() && remindAt.isOver()) {
+            if (why.length() > 0 && remindAt.isOver()) {
                 log.warn("No certificate yet: {}", why);
                 remindAt = Deadline.in(REMIND);
             }

@@ -142,6 +142,11 @@ public final class LocalCluster implements AutoCloseable {
         return enlist(manager(manager.name(), manager.grpcPort(), manager.raftPort(), flags));
     }
 
+    /** The same manager as it is when a user starts it with another port for gRPC. */
+    public ManagerNode withGrpcPort(ManagerNode manager, int port) {
+        return enlist(manager(manager.name(), port, manager.raftPort()));
+    }
+
     /** Ends a node's manager as for an upgrade, and starts the same one of another build. */
     public ManagerNode replaceBuild(ManagerNode manager, Distribution build) {
         manager.process().terminate();

@@ -11,6 +11,7 @@ import dev.mure.manager.life.cluster.RaftMembership;
 import dev.mure.manager.life.joining.JoinableCluster;
 import dev.mure.manager.life.joining.ManagerCertificate;
 import dev.mure.manager.life.joining.ManagerEnrolment;
+import dev.mure.manager.life.joining.Relisting;
 import dev.mure.manager.life.joining.Standby;
 import dev.mure.manager.life.joining.StandbyFile;
 import dev.mure.manager.life.start.CannotStartException;
@@ -308,14 +309,17 @@ final class ManagerProcess {
                         .setFeatureLevel(FeatureLevel.OWN))
                 .build();
         boolean voter = isVoter(member);
-        // Who is alone asks itself, at its address: it may not have that any more.
-        if (voter && member.voters().size() > 1 && RaftMembership.listed(member.feed().current(), request)) {
-            return;
-        }
         // Who is in the cluster knows the leader. Who is not asks somebody who is first: its own door would wait for a leader.
         List<String> askable = new ArrayList<>(managers);
         askable.add(voter ? 0 : askable.size(), options.grpcAddress());
-        new JoinableCluster(channels, askable).admit(request, keys, ADMISSION, member.died());
+        Relisting.Announcement announcement =
+                () -> new JoinableCluster(channels, askable).admit(request, keys, ADMISSION, member.died());
+        // Who is alone asks itself, at its address: it may not have that any more.
+        if (voter && member.voters().size() > 1 && RaftMembership.listed(member.feed().current(), request)) {
+            Relisting.whenNeeded(member, request, announcement);
+        } else {
+            announcement.make();
+        }
     }
 
     /**

@@ -13,6 +13,7 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.Distribution;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
 import dev.mure.v1.ServiceSpec;
@@ -53,7 +54,7 @@ class RollingUpgradeIT {
             TestImages.addTo(cluster);
             try {
                 FaultRounds rounds = new FaultRounds(cluster, network);
-                assertThat(createSomethingNew(cluster, now).err()).contains(REFUSAL);
+                assertThat(createSomethingNew(cluster.cli(now)).err()).contains(REFUSAL);
                 rounds.live("managers-upgraded", () -> managers(cluster, now));
                 rounds.live("agents-upgraded", () -> agents(cluster, now));
                 rounds.live("leader-killed-after-the-upgrade", () -> kill(cluster));
@@ -62,7 +63,9 @@ class RollingUpgradeIT {
                 ManagerNode first = cluster.follower();
                 cluster.replaceBuild(first, now);
                 cluster.awaitComplete();
-                assertThat(createSomethingNew(cluster, now).err()).contains(REFUSAL);
+                // It asks the leader itself. A previous build that came back may still be listed with the level of this one.
+                assertThat(createSomethingNew(cluster.cli(now).with("MURE_HOST", first.host())).err())
+                        .contains(REFUSAL);
                 assertThatThrownBy(() -> cluster.manager(first.name()).control().create(somethingNew()))
                         .hasMessageContaining(REFUSAL);
                 rounds.live("managers-upgraded-again", () -> managers(cluster, now));
@@ -78,8 +81,8 @@ class RollingUpgradeIT {
         }
     }
 
-    private static CliResult createSomethingNew(LocalCluster cluster, Distribution build) {
-        return cluster.cli(build).run("service", "create", "--detach", "--oom-score-adj", "100", "--name", "new",
+    private static CliResult createSomethingNew(MureCli mure) {
+        return mure.run("service", "create", "--detach", "--oom-score-adj", "100", "--name", "new",
                 "redis:3.0.6");
     }
 
@@ -92,7 +95,7 @@ class RollingUpgradeIT {
 
     /** All agents are older yet. */
     private static void useSomethingNew(LocalCluster cluster, Distribution now) {
-        CliResult created = createSomethingNew(cluster, now);
+        CliResult created = createSomethingNew(cluster.cli(now));
         assertThat(created.exitCode()).as(created.err()).isZero();
         await("the reason why the task waits").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
                 cluster.cli(now).run("service", "ps", "--no-trunc", "new").out())

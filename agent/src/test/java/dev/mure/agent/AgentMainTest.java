@@ -239,30 +239,17 @@ class AgentMainTest {
     }
 
     @Test
-    void aManagerOfAnotherClusterIsNotTrusted() throws Exception {
+    void aManagerOfAnotherClusterIsNotTrustedAndADeadOneDoesNotHideWhy() throws Exception {
         Files.createDirectories(folder.resolve("images"));
         try (FakeManager manager = FakeManager.onLoopback("cluster");
                 FakeManager other = FakeManager.onLoopback("cluster")) {
             manager.letIn(folder.resolve("data"));
-            Process misled = launch("misled", other);
+            Process misled = launch("misled", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
             Awaitility.await().atMost(SOON).untilAsserted(() -> assertThat(folder.resolve("misled.err")).content()
-                    .contains("No session, trying on", "the certificate is not of this cluster"));
+                    .contains("No session, trying on", "the certificate is not of this cluster",
+                            "of a root that replaced its old one", "Connection refused"));
             misled.destroy();
             assertThat(misled.waitFor()).isZero();
-        }
-    }
-
-    @Test
-    void whyOneManagerIsOfNoUseDoesNotHideWhatAnotherSays() throws Exception {
-        Files.createDirectories(folder.resolve("images"));
-        try (FakeManager manager = FakeManager.onLoopback("cluster");
-                FakeManager other = FakeManager.onLoopback("cluster")) {
-            manager.letIn(folder.resolve("data"));
-
-            launch("agent", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
-
-            Awaitility.await().atMost(SOON).untilAsserted(() -> assertThat(folder.resolve("agent.err")).content()
-                    .contains("Connection refused", "of a root that replaced its old one"));
         }
     }
 

@@ -7,7 +7,7 @@ public final class FeatureLevel {
     public static final int FIRST = 1;
 
     /** Of this build. */
-    public static final int OWN = 9;
+    public static final int OWN = 10;
 
     private FeatureLevel() {}
 

@@ -24,6 +24,7 @@
     <module>client</module>
     <module>common/features</module>
     <module>common/node</module>
+    <module>common/spec</module>
     <module>common/docker</module>
     <module>common/fuzz</module>
     <module>common/compose</module>
@@ -171,6 +172,11 @@
       <dependency>
         <groupId>dev.mure</groupId>
         <artifactId>mure-proto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.mure</groupId>
+        <artifactId>mure-spec</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

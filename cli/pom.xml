@@ -50,6 +50,10 @@
     </dependency>
     <dependency>
       <groupId>dev.mure</groupId>
+      <artifactId>mure-spec</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
       <artifactId>mure-compose</artifactId>
     </dependency>
     <dependency>

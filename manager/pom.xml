@@ -36,6 +36,10 @@
     </dependency>
     <dependency>
       <groupId>dev.mure</groupId>
+      <artifactId>mure-spec</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
       <artifactId>mure-proto</artifactId>
     </dependency>
     <dependency>

@@ -27,6 +27,10 @@
       <artifactId>mure-proto</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-spec</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>

@@ -21,7 +21,7 @@ class ArchitectureTest {
     void usesOnlyFewLibraries() {
         classes().should().onlyDependOnClassesThat()
                 .resideInAnyPackage("dev.mure.cli..", "dev.mure.backup", "dev.mure.docker..", "dev.mure.features",
-                        "dev.mure.compose", "dev.mure.node",
+                        "dev.mure.compose", "dev.mure.node", "dev.mure.spec",
                         "dev.mure.node.registry", "dev.mure.node.template", "dev.mure.v1",
                         "dev.mure.lab..",
                         "com.google.protobuf",

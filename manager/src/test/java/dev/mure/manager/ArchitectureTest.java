@@ -65,6 +65,7 @@ class ArchitectureTest {
         classes().that().resideInAnyPackage(in("state.spec"), in("planning")).should()
                 .onlyDependOnClassesThat(resideInAnyPackage(in("state"), in("planning"), "dev.mure.v1..",
                         "dev.mure.features", "dev.mure.node", "dev.mure.node.registry", "dev.mure.node.template",
+                        "dev.mure.spec",
                         "com.google.protobuf..", "java.lang..", "java.math..", "java.util..", "java.time..",
                         "org.jspecify.annotations.."))
                 .check(MANAGER);

@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.api;
 
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.limits.Limits;
-import dev.mure.manager.state.spec.SpecValidation;
+import dev.mure.spec.SpecLimits;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.Label;
 import java.util.List;
 import java.util.TreeMap;
@@ -26,8 +26,8 @@ public record LabelChange(List<String> removed, List<Label> added) {
             labels.remove(key);
         }
         added.forEach(label -> labels.put(label.getKey(), label.getValue()));
-        RequestChecks.require(labels.size() <= Limits.LABELS, "label-add: " + owner + " would have " + labels.size()
-                + " labels: at most " + Limits.LABELS);
+        RequestChecks.require(labels.size() <= SpecLimits.LABELS, "label-add: " + owner + " would have " + labels.size()
+                + " labels: at most " + SpecLimits.LABELS);
         return labels.entrySet()
                 .stream()
                 .map(label -> Label.newBuilder().setKey(label.getKey()).setValue(label.getValue()).build())

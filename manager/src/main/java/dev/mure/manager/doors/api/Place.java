@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.api;
 
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.SpecValidation;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.Task;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

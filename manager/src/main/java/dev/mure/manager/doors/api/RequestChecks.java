@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.api;
 
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.InvalidSpecException;
+import dev.mure.spec.InvalidSpecException;
 
 /** Refuses requests that are wrong in themselves. */
 public final class RequestChecks {

@@ -2,8 +2,8 @@ package dev.mure.manager.doors.grpc;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.mure.manager.state.limits.Limits;
-import dev.mure.manager.state.spec.SpecValidation;
+import dev.mure.spec.SpecLimits;
+import dev.mure.spec.SpecValidation;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -23,7 +23,7 @@ import java.util.Optional;
 public final class RequestLimits implements ServerInterceptor {
 
     /** Nothing in a message can have more elements, or longer texts, than the message has bytes. */
-    private static final int HARMLESS_BYTES = Math.min(Limits.ELEMENTS, Limits.TEXT_BYTES);
+    private static final int HARMLESS_BYTES = Math.min(SpecLimits.ELEMENTS, SpecLimits.TEXT_BYTES);
 
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
@@ -54,8 +54,8 @@ public final class RequestLimits implements ServerInterceptor {
     /** What is wrong with a request; empty if nothing is. */
     static Optional<String> fault(Message request) {
         int size = request.getSerializedSize();
-        if (size > Limits.REQUEST_BYTES) {
-            return Optional.of("the request has " + size + " bytes: at most " + Limits.REQUEST_BYTES
+        if (size > SpecLimits.REQUEST_BYTES) {
+            return Optional.of("the request has " + size + " bytes: at most " + SpecLimits.REQUEST_BYTES
                     + " (1 MiB) are allowed");
         }
         return size > HARMLESS_BYTES ? inside(request) : Optional.empty();
@@ -64,15 +64,15 @@ public final class RequestLimits implements ServerInterceptor {
     private static Optional<String> inside(Message message) {
         for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
             Collection<?> values = field.getValue() instanceof List<?> list ? list : List.of(field.getValue());
-            if (values.size() > Limits.ELEMENTS) {
+            if (values.size() > SpecLimits.ELEMENTS) {
                 return Optional.of(field.getKey().getName() + ": has " + values.size() + " elements: at most "
-                        + Limits.ELEMENTS + " are allowed");
+                        + SpecLimits.ELEMENTS + " are allowed");
             }
             for (Object value : values) {
                 Optional<String> fault = switch (value) {
                     case Message inner -> inside(inner);
                     case String text when isTooLong(text) -> Optional.of(field.getKey().getName() + ": "
-                            + SpecValidation.quoted(text) + " is too long: at most " + Limits.TEXT_BYTES
+                            + SpecValidation.quoted(text) + " is too long: at most " + SpecLimits.TEXT_BYTES
                             + " bytes are allowed");
                     default -> Optional.empty();
                 };
@@ -86,7 +86,7 @@ public final class RequestLimits implements ServerInterceptor {
 
     /** A character has at most three bytes per UTF-16 unit, so most texts need not be looked at. */
     private static boolean isTooLong(String text) {
-        return text.length() > Limits.TEXT_BYTES / 3
-                && text.getBytes(StandardCharsets.UTF_8).length > Limits.TEXT_BYTES;
+        return text.length() > SpecLimits.TEXT_BYTES / 3
+                && text.getBytes(StandardCharsets.UTF_8).length > SpecLimits.TEXT_BYTES;
     }
 }

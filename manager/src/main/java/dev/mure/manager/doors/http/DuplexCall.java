@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.http;
 
 import com.google.protobuf.Message;
-import dev.mure.manager.state.limits.Limits;
+import dev.mure.spec.SpecLimits;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
@@ -123,7 +123,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
                 ByteBuffer header = ByteBuffer.wrap(read(Envelope.HEADER_BYTES));
                 byte flags = header.get();
                 int length = header.getInt();
-                if (length < 0 || length > Limits.REQUEST_BYTES) {
+                if (length < 0 || length > SpecLimits.REQUEST_BYTES) {
                     throw new IOException("a message of " + Integer.toUnsignedLong(length) + " bytes");
                 }
                 byte[] message = read(length);

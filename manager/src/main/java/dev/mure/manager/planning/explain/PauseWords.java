@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.RolloutStates;
-import dev.mure.manager.state.spec.TimeText;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.TimeText;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Service;

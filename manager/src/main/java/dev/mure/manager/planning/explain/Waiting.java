@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.state.spec.TimeText;
+import dev.mure.spec.TimeText;
 import dev.mure.v1.RolloutWait;
 import dev.mure.v1.RolloutWait.Gate;
 

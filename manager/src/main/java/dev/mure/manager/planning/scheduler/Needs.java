@@ -2,10 +2,10 @@ package dev.mure.manager.planning.scheduler;
 
 import dev.mure.features.NewFields;
 import dev.mure.manager.planning.AgentAbility;
-import dev.mure.manager.state.spec.Constraints;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.Demand;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.Constraints;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;

@@ -1,9 +1,9 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.NodeTrouble;
-import dev.mure.manager.state.spec.Constraints;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeHolder;

@@ -1,5 +1,6 @@
 package dev.mure.manager.state.limits;
 
+import dev.mure.spec.SpecLimits;
 import java.time.Duration;
 
 /** The limits that callers of a manager run into. Each is far above what normal use needs, and each is in docs/developers/limits.md. */
@@ -7,39 +8,12 @@ public final class Limits {
 
     /** Bytes of a gRPC message, either way. */
     public static final int MESSAGE_BYTES = 16 << 20;
-    /** Bytes of a request to the Control API. */
-    public static final int REQUEST_BYTES = 1 << 20;
-    /** Bytes of the body of an HTTP request: above {@link #REQUEST_BYTES}, since JSON is longer than what it says. */
+    /** Bytes of the body of an HTTP request: above {@link SpecLimits#REQUEST_BYTES}, since JSON is longer than what it says. */
     public static final int BODY_BYTES = 2 << 20;
     /** Bytes of all headers of a request. */
     public static final int HEADER_BYTES = 16 << 10;
     /** Levels of messages in messages; protobuf's own limit in both codecs. */
     public static final int DEPTH = 100;
-    /** Elements of any list in a request to the Control API. */
-    public static final int ELEMENTS = 1_000;
-    /** UTF-8 bytes of any text in a request to the Control API: the kernel's limit for an argument or variable. */
-    public static final int TEXT_BYTES = 128 << 10;
-    /** Labels of one object. */
-    public static final int LABELS = 250;
-    /** Characters of a label's key. */
-    public static final int LABEL_KEY = 256;
-    /** Characters of a label's value. */
-    public static final int LABEL_VALUE = 4_096;
-    /** Constraints of a service. */
-    public static final int CONSTRAINTS = 100;
-    /** Bytes of a secret. */
-    public static final int SECRET_BYTES = 500 << 10;
-    /** Bytes of a config. */
-    public static final int CONFIG_BYTES = 1_000 << 10;
-    /** Bytes of the specs of all services of a stack: one entry of the log holds what they are to be, and twice what they were. */
-    public static final int STACK_BYTES = 256 << 10;
-
-    /** Mounts of a service. */
-    public static final int MOUNTS = 100;
-    /** Networks of a service. */
-    public static final int NETWORKS = 50;
-    /** Stages at which an update pauses. */
-    public static final int STAGES = 100;
 
     /** Calls that an address may make at once without a certificate, or for one. */
     public static final int UNKNOWN_CALLS_AT_ONCE = 100;

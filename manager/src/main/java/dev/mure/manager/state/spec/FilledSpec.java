@@ -2,26 +2,20 @@ package dev.mure.manager.state.spec;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.TaskTemplate;
+import dev.mure.spec.SpecTemplates;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GenericResource;
-import dev.mure.v1.Label;
-import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
-import dev.mure.v1.VolumeOptions;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A spec with what differs from task to task filled in, such as {@code --hostname web-{{.Task.Slot}}}. As with Docker the values of variables, the
@@ -36,7 +30,7 @@ public final class FilledSpec {
         TaskSpec spec = state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
                 .orElseGet(TaskSpec::getDefaultInstance);
-        TaskSpec filled = with(spec, text -> value(state, task, text));
+        TaskSpec filled = SpecTemplates.with(spec, text -> value(state, task, text));
         return task.getGenericResourcesCount() == 0 ? filled : withResources(filled, task.getGenericResourcesList());
     }
 
@@ -67,7 +61,7 @@ public final class FilledSpec {
         NodeDescription node = machine(state, task);
         try {
             return TaskTemplate.fillInValue(text, new TaskTemplate.Task(service.getId(), service.getName(),
-                    labels(service.getLabelsList()),
+                    SpecTemplates.labels(service.getLabelsList()),
                     new TaskTemplate.Node(task.getNodeId(), nodeHostname(state, task), node.getOs(),
                             node.getArchitecture()),
                     task.getId(), service.getName() + '.' + task.getSlot() + '.' + task.getId(), task.getSlot()));
@@ -102,7 +96,7 @@ public final class FilledSpec {
 
     private static boolean asksForHostname(TaskSpec spec) {
         return hasTemplateFiles(spec.getContainer())
-                || values(spec.getContainer()).anyMatch(value -> TaskTemplate.isValue(value)
+                || SpecTemplates.values(spec.getContainer()).anyMatch(value -> TaskTemplate.isValue(value)
                         && value.contains(".Hostname"));
     }
 
@@ -110,51 +104,5 @@ public final class FilledSpec {
     public static boolean hasTemplateFiles(ContainerSpec container) {
         return container.getSecretsList().stream().anyMatch(secret -> !secret.getTemplateDriver().isEmpty())
                 || container.getConfigsList().stream().anyMatch(config -> !config.getTemplateDriver().isEmpty());
-    }
-
-    /** As templates take them. */
-    public static Map<String, String> labels(List<Label> labels) {
-        return labels.stream().collect(Collectors.toMap(Label::getKey, Label::getValue));
-    }
-
-    /** All that can have a template. */
-    private static Stream<String> values(ContainerSpec container) {
-        return Stream.of(Stream.of(container.getHostname()), container.getEnvList().stream(),
-                container.getMountsList().stream().flatMap(FilledSpec::values)).flatMap(Function.identity());
-    }
-
-    private static Stream<String> values(Mount mount) {
-        VolumeOptions options = mount.getVolumeOptions();
-        return Stream.concat(Stream.of(mount.getSource(), mount.getTarget()),
-                Stream.concat(options.getLabelsList().stream(), options.getDriverConfig().getOptionsList().stream())
-                        .map(Label::getValue));
-    }
-
-    /** The same with other values where it has templates. */
-    public static TaskSpec with(TaskSpec spec, UnaryOperator<String> value) {
-        if (values(spec.getContainer()).noneMatch(TaskTemplate::isValue)) {
-            return spec;
-        }
-        ContainerSpec.Builder container = spec.getContainer().toBuilder();
-        container.setHostname(value.apply(container.getHostname()));
-        for (int i = 0; i < container.getEnvCount(); i++) {
-            String variable = container.getEnv(i);
-            int end = variable.indexOf('=') + 1;
-            container.setEnv(i, variable.substring(0, end) + value.apply(variable.substring(end)));
-        }
-        container.getMountsBuilderList().forEach(mount -> fillIn(mount, value));
-        return spec.toBuilder().setContainer(container).build();
-    }
-
-    private static void fillIn(Mount.Builder mount, UnaryOperator<String> value) {
-        mount.setSource(value.apply(mount.getSource())).setTarget(value.apply(mount.getTarget()));
-        if (mount.hasVolumeOptions()) {
-            VolumeOptions.Builder options = mount.getVolumeOptionsBuilder();
-            options.getLabelsBuilderList().forEach(label -> label.setValue(value.apply(label.getValue())));
-            if (options.hasDriverConfig()) {
-                options.getDriverConfigBuilder().getOptionsBuilderList()
-                        .forEach(option -> option.setValue(value.apply(option.getValue())));
-            }
-        }
     }
 }

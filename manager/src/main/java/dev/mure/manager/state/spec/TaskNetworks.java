@@ -3,6 +3,7 @@ package dev.mure.manager.state.spec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.AddressRange;
+import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NetworkAttachment;
@@ -19,9 +20,6 @@ import java.util.stream.Stream;
 /** The networks that tasks are in by their spec. */
 public final class TaskNetworks {
 
-    /** The target that means the node's own network. */
-    public static final String HOST = "host";
-
     private TaskNetworks() {}
 
     /** Their ids in order; none for tasks in their node's own network. */
@@ -31,7 +29,7 @@ public final class TaskNetworks {
                 : spec.getNetworksList()
                         .stream()
                         .map(NetworkAttachment::getTarget)
-                        .filter(target -> !target.equals(HOST))
+                        .filter(target -> !target.equals(BuiltInNetworks.HOST))
                         .sorted()
                         .toList();
     }

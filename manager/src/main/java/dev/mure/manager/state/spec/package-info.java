@@ -1,7 +1,4 @@
-/**
- * What a service's spec may say, what its references, constraints and templates mean, what it says where nothing is given, and in what two differ. Specs that mean the same are equal
- * when they are complete. Pure.
- */
+/** Resolves the references and templates of a spec against the cluster state. Pure. */
 @NullMarked
 package dev.mure.manager.state.spec;
 

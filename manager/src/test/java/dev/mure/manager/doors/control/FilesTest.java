@@ -8,8 +8,8 @@ import dev.mure.features.NewFields;
 import dev.mure.manager.doors.api.FakeManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SpecLimits;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ControlGrpc;
@@ -143,11 +143,11 @@ class FilesTest {
 
     @Test
     void takesAsMuchAsDockerDoes() {
-        create(SECRET, "most", "x".repeat(Limits.SECRET_BYTES));
-        refused(() -> create(SECRET, "more", "x".repeat(Limits.SECRET_BYTES + 1)), Status.Code.INVALID_ARGUMENT,
+        create(SECRET, "most", "x".repeat(SpecLimits.SECRET_BYTES));
+        refused(() -> create(SECRET, "more", "x".repeat(SpecLimits.SECRET_BYTES + 1)), Status.Code.INVALID_ARGUMENT,
                 "secret more has 512001 bytes");
-        create(CONFIG, "most", "x".repeat(Limits.CONFIG_BYTES));
-        refused(() -> create(CONFIG, "more", "x".repeat(Limits.CONFIG_BYTES + 1)), Status.Code.INVALID_ARGUMENT,
+        create(CONFIG, "most", "x".repeat(SpecLimits.CONFIG_BYTES));
+        refused(() -> create(CONFIG, "more", "x".repeat(SpecLimits.CONFIG_BYTES + 1)), Status.Code.INVALID_ARGUMENT,
                 "config more has 1024001 bytes");
     }
 
@@ -354,7 +354,7 @@ class FilesTest {
                     .addLabels(Label.newBuilder().setKey("l").setValue(label.apply(number)))
                     .addConfigsBuilder().setConfigName("site")));
         }
-        assertThat(update(CONFIG, "site", "x".repeat(Limits.CONFIG_BYTES)).getServicesCount()).isEqualTo(50);
+        assertThat(update(CONFIG, "site", "x".repeat(SpecLimits.CONFIG_BYTES)).getServicesCount()).isEqualTo(50);
     }
 
     @Test

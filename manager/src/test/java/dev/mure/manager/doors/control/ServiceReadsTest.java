@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.mure.manager.doors.api.SpecSamples;
-import dev.mure.manager.state.spec.SpecDefaults;
+import dev.mure.spec.SpecDefaults;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.DesiredState;

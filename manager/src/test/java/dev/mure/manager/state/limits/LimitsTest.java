@@ -2,13 +2,14 @@ package dev.mure.manager.state.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.spec.SpecLimits;
 import java.io.IOException;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,8 +23,8 @@ class LimitsTest {
     @Test
     void theDocumentNamesEachLimitWithItsValue() throws Exception {
         Map<String, String> here = new TreeMap<>();
-        for (Field field : Limits.class.getFields()) {
-            if (Modifier.isStatic(field.getModifiers())) {
+        for (Class<?> limits : List.of(Limits.class, SpecLimits.class)) {
+            for (Field field : limits.getFields()) {
                 here.put(field.getName().toLowerCase(Locale.ROOT).replace('_', '-'), text(field.get(null)));
             }
         }

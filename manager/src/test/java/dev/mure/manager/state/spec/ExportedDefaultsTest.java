@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.compose.ComposeProject;
 import dev.mure.compose.ComposeWriter;
+import dev.mure.spec.InvalidSpecException;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import java.io.ByteArrayInputStream;

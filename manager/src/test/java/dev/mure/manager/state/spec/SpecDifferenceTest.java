@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.doors.api.SpecSamples;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecDifference;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
 import dev.mure.v1.PortConfig;

@@ -8,7 +8,11 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.TextFormat;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.doors.api.SpecSamples;
-import dev.mure.manager.state.limits.Limits;
+import dev.mure.spec.InvalidSpecException;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecLimits;
+import dev.mure.spec.SpecValidation;
+import dev.mure.spec.UpdateConfigValidation;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.HealthConfig;
@@ -73,7 +77,7 @@ class SpecValidationTest {
                         "pause-after: 3 comes after 3: each stage must be greater than the one before"),
                 policy(config -> config.addPauseAfter(percent(50)).addPauseAfter(percent(25)),
                         "pause-after: 25% comes after 50%"),
-                policy(config -> config.addAllPauseAfter(IntStream.rangeClosed(1, Limits.STAGES + 1)
+                policy(config -> config.addAllPauseAfter(IntStream.rangeClosed(1, SpecLimits.STAGES + 1)
                         .mapToObj(SpecValidationTest::count).toList()),
                         "pause-after: 101 stages are too many: at most 100"));
     }
@@ -105,15 +109,15 @@ class SpecValidationTest {
                 task(task -> task.getPlacementBuilder().addConstraints("engine.labels.os==x"),
                         "constraint: \"engine.labels.os==x\" asks for a label of the engine"),
                 task(task -> task.getPlacementBuilder()
-                        .addAllConstraints(Collections.nCopies(Limits.CONSTRAINTS + 1, "node.role==worker")),
+                        .addAllConstraints(Collections.nCopies(SpecLimits.CONSTRAINTS + 1, "node.role==worker")),
                         "constraint: 101 are too many: at most 100"),
                 task(task -> task.getContainerBuilder().addLabels(
-                        Label.newBuilder().setKey("k".repeat(Limits.LABEL_KEY + 1))),
+                        Label.newBuilder().setKey("k".repeat(SpecLimits.LABEL_KEY + 1))),
                         "container labels: \"kkk", "is too long: a key has at most 256 characters"),
                 task(task -> task.getContainerBuilder().addLabels(
-                        Label.newBuilder().setKey("k").setValue("v".repeat(Limits.LABEL_VALUE + 1))),
+                        Label.newBuilder().setKey("k").setValue("v".repeat(SpecLimits.LABEL_VALUE + 1))),
                         "container labels: the value of \"k\" is too long: at most 4096 characters"),
-                task(task -> task.getContainerBuilder().addAllLabels(IntStream.rangeClosed(0, Limits.LABELS)
+                task(task -> task.getContainerBuilder().addAllLabels(IntStream.rangeClosed(0, SpecLimits.LABELS)
                         .mapToObj(i -> Label.newBuilder().setKey("k" + i).build()).toList()),
                         "container labels: 251 are too many: at most 250"),
                 task(task -> task.getPlacementBuilder().addConstraints("a\0==b"), "constraint: ",

@@ -3,7 +3,7 @@ package dev.mure.manager.doors.control.event;
 import dev.mure.docker.EventDocument;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.SpecValidation;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
 import java.util.List;

@@ -3,11 +3,11 @@ package dev.mure.manager.doors.control.object;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.spec.FileReference;
-import dev.mure.manager.state.spec.SpecValidation;
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.node.template.TemplateFault;
+import dev.mure.spec.SpecLimits;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.FileVersion;
 import dev.mure.v1.NamedObject.KindCase;
 import java.util.regex.Pattern;
@@ -46,7 +46,7 @@ final class FileValidation {
     }
 
     private static void checkData(KindCase kind, String name, ByteString data) throws Refusal {
-        int most = kind == KindCase.SECRET ? Limits.SECRET_BYTES : Limits.CONFIG_BYTES;
+        int most = kind == KindCase.SECRET ? SpecLimits.SECRET_BYTES : SpecLimits.CONFIG_BYTES;
         RequestChecks.require(!data.isEmpty() && data.size() <= most, FileReference.word(kind) + " " + name + " has "
                 + data.size() + " bytes: it must have at least 1 and at most " + most);
     }

@@ -2,9 +2,9 @@ package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.api.AgentQuestions;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.Constraints;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
+import dev.mure.spec.Constraints;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.FailureKind;

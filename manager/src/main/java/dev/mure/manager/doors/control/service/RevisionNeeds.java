@@ -2,10 +2,10 @@ package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.Constraints;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.PortConfig;

@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.control.service;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.state.spec.ExampleTask;
+import dev.mure.spec.ExampleTask;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateConfig.Order;
 import java.util.ArrayList;

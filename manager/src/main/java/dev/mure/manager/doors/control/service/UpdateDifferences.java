@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.state.spec.SpecDefaults;
-import dev.mure.manager.state.spec.SpecDifference;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecDifference;
 import dev.mure.v1.Difference;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;

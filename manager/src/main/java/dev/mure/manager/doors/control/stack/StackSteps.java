@@ -14,10 +14,10 @@ import dev.mure.manager.planning.stack.Handovers;
 import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.SpecLimits;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.Service;
@@ -105,8 +105,10 @@ final class StackSteps {
                 .map(new ServiceViews(series.state())::spec).mapToLong(ServiceSpec::getSerializedSize).sum();
         // Stored specs have their defaults filled in: what was taken once is to be taken again.
         long bytes = Math.max(wanted, Math.max(earlier, present) * 2 / 3);
-        RequestChecks.require(bytes <= Limits.STACK_BYTES, "stack " + stack.getName() + ": its services have more than "
-                + Limits.STACK_BYTES + " bytes of settings: make several stacks of it, or put long texts into configs");
+        RequestChecks.require(bytes <= SpecLimits.STACK_BYTES,
+                "stack " + stack.getName() + ": its services have more than "
+                        + SpecLimits.STACK_BYTES
+                        + " bytes of settings: make several stacks of it, or put long texts into configs");
     }
 
     private ServiceVersion wanted(String stack, StackService service) {

@@ -19,7 +19,7 @@ import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.limits.Limits;
+import dev.mure.spec.SpecLimits;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.RegistryLogin;
 import dev.mure.v1.Revision;
@@ -231,7 +231,7 @@ class StackRolloutTest {
                 .hasMessageStartingWith("service shop_db: ").hasMessageContaining("DB:1");
         assertThatThrownBy(shop.service("db", "db:1", port(80)).service("web", "web:1", port(80), "db")::deploy)
                 .hasMessageStartingWith("service shop_web: publish: port 80 is already in use by service shop_db");
-        assertThatThrownBy(shop.service("web", "w".repeat(Limits.STACK_BYTES))::deploy)
+        assertThatThrownBy(shop.service("web", "w".repeat(SpecLimits.STACK_BYTES))::deploy)
                 .hasMessageContaining("make several stacks of it");
         assertThat(shop.state().services()).isEmpty();
     }
@@ -254,7 +254,7 @@ class StackRolloutTest {
         for (int version = 1; version <= 3; version++) {
             for (int i = 0; i < 200; i++) {
                 shop.service("s" + i, "web:" + version, spec -> {
-                    spec.getTaskBuilder().getContainerBuilder().addEnv("A=" + "a".repeat(Limits.STACK_BYTES / 210));
+                    spec.getTaskBuilder().getContainerBuilder().addEnv("A=" + "a".repeat(SpecLimits.STACK_BYTES / 210));
                     return spec;
                 });
             }

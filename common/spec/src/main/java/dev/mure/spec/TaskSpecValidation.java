@@ -1,15 +1,14 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
-import static dev.mure.manager.state.spec.SpecValidation.checkDuration;
-import static dev.mure.manager.state.spec.SpecValidation.checkLabels;
-import static dev.mure.manager.state.spec.SpecValidation.checkText;
-import static dev.mure.manager.state.spec.SpecValidation.quoted;
-import static dev.mure.manager.state.spec.SpecValidation.require;
+import static dev.mure.spec.SpecValidation.checkDuration;
+import static dev.mure.spec.SpecValidation.checkLabels;
+import static dev.mure.spec.SpecValidation.checkText;
+import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.require;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.HealthConfig;
@@ -132,8 +131,8 @@ final class TaskSpecValidation {
     }
 
     private static void checkPlacement(Placement placement) throws InvalidSpecException {
-        require(placement.getConstraintsCount() <= Limits.CONSTRAINTS, "constraint: "
-                + placement.getConstraintsCount() + " are too many: at most " + Limits.CONSTRAINTS);
+        require(placement.getConstraintsCount() <= SpecLimits.CONSTRAINTS, "constraint: "
+                + placement.getConstraintsCount() + " are too many: at most " + SpecLimits.CONSTRAINTS);
         checkPreferences(placement.getPreferencesList());
         checkText("constraint", placement.getConstraintsList());
         for (String constraint : placement.getConstraintsList()) {
@@ -145,8 +144,8 @@ final class TaskSpecValidation {
     }
 
     private static void checkPreferences(List<PlacementPreference> preferences) throws InvalidSpecException {
-        require(preferences.size() <= Limits.CONSTRAINTS,
-                "placement-pref: " + preferences.size() + " are too many: at most " + Limits.CONSTRAINTS);
+        require(preferences.size() <= SpecLimits.CONSTRAINTS,
+                "placement-pref: " + preferences.size() + " are too many: at most " + SpecLimits.CONSTRAINTS);
         for (PlacementPreference preference : preferences) {
             String over = preference.getSpread().getSpreadDescriptor();
             checkText("placement-pref", List.of(over));

@@ -1,4 +1,4 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
 import java.util.regex.Pattern;
 

@@ -1,11 +1,10 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
-import static dev.mure.manager.state.spec.SpecValidation.checkLabels;
-import static dev.mure.manager.state.spec.SpecValidation.checkText;
-import static dev.mure.manager.state.spec.SpecValidation.quoted;
-import static dev.mure.manager.state.spec.SpecValidation.require;
+import static dev.mure.spec.SpecValidation.checkLabels;
+import static dev.mure.spec.SpecValidation.checkText;
+import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.require;
 
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.node.NodeAddress;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DnsConfig;
@@ -43,7 +42,7 @@ final class EngineValidation {
         ContainerSpec container = task.getContainer();
         checkHosts(container.getHostsList());
         checkDns(container.getDns(), task.getNetworksList().stream()
-                .anyMatch(network -> !network.getTarget().equals(TaskNetworks.HOST)));
+                .anyMatch(network -> !network.getTarget().equals(BuiltInNetworks.HOST)));
         checkLabels("sysctl", container.getSysctlsList());
         for (var setting : container.getSysctlsList()) {
             require(SYSCTL.matcher(setting.getKey()).matches(), "sysctl: " + quoted(setting.getKey())
@@ -106,7 +105,7 @@ final class EngineValidation {
 
     private static void checkLog(LogDriver driver) throws InvalidSpecException {
         checkText("log-driver", List.of(driver.getName()));
-        require(driver.getName().length() <= Limits.LABEL_KEY, "log-driver: the name is too long");
+        require(driver.getName().length() <= SpecLimits.LABEL_KEY, "log-driver: the name is too long");
         checkLabels("log-opt", driver.getOptionsList());
     }
 }

@@ -1,4 +1,4 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
 import dev.mure.v1.Node;
 import dev.mure.v1.Placement;

@@ -1,7 +1,7 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
-import static dev.mure.manager.state.spec.SpecValidation.quoted;
-import static dev.mure.manager.state.spec.SpecValidation.require;
+import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.require;
 
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;

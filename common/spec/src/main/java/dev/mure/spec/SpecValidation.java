@@ -1,9 +1,8 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.features.UnknownFields;
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
@@ -32,7 +31,7 @@ public final class SpecValidation {
      * @throws InvalidSpecException with the first fault found
      */
     public static void check(ServiceSpec spec) throws InvalidSpecException {
-        require(spec.getSerializedSize() <= Limits.REQUEST_BYTES - 4096,
+        require(spec.getSerializedSize() <= SpecLimits.REQUEST_BYTES - 4096,
                 "the service spec has " + spec.getSerializedSize()
                         + " bytes: at most 1 MiB can be stored");
         Optional<String> unknown = UnknownFields.first("spec", spec);
@@ -88,14 +87,14 @@ public final class SpecValidation {
     }
 
     public static void checkLabels(String where, List<Label> labels) throws InvalidSpecException {
-        require(labels.size() <= Limits.LABELS,
-                where + ": " + labels.size() + " are too many: at most " + Limits.LABELS);
+        require(labels.size() <= SpecLimits.LABELS,
+                where + ": " + labels.size() + " are too many: at most " + SpecLimits.LABELS);
         Set<String> keys = new HashSet<>();
         for (Label label : labels) {
-            require(label.getKey().length() <= Limits.LABEL_KEY, where + ": " + quoted(label.getKey())
-                    + " is too long: a key has at most " + Limits.LABEL_KEY + " characters");
-            require(label.getValue().length() <= Limits.LABEL_VALUE, where + ": the value of "
-                    + quoted(label.getKey()) + " is too long: at most " + Limits.LABEL_VALUE + " characters");
+            require(label.getKey().length() <= SpecLimits.LABEL_KEY, where + ": " + quoted(label.getKey())
+                    + " is too long: a key has at most " + SpecLimits.LABEL_KEY + " characters");
+            require(label.getValue().length() <= SpecLimits.LABEL_VALUE, where + ": the value of "
+                    + quoted(label.getKey()) + " is too long: at most " + SpecLimits.LABEL_VALUE + " characters");
             require(!label.getKey().isEmpty(), where + ": a label needs a key");
             require(keys.add(label.getKey()), where + ": " + quoted(label.getKey()) + " is given twice");
             checkText(where, List.of(label.getKey(), label.getValue()));

@@ -1,4 +1,4 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
 import dev.mure.v1.Mount;
 import dev.mure.v1.VolumeOptions;

@@ -1,4 +1,4 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

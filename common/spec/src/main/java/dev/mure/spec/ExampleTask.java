@@ -1,6 +1,6 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
-import static dev.mure.manager.state.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quoted;
 
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.v1.ServiceSpec;
@@ -19,10 +19,11 @@ public record ExampleTask(TaskSpec spec, List<String> leftAsWritten) {
 
     public static ExampleTask of(ServiceSpec service) {
         TaskTemplate.Task task = new TaskTemplate.Task("s", service.getName(),
-                FilledSpec.labels(service.getLabelsList()), new TaskTemplate.Node("n", "node", "linux", "x86_64"), "t",
+                SpecTemplates.labels(service.getLabelsList()), new TaskTemplate.Node("n", "node", "linux", "x86_64"),
+                "t",
                 service.getName() + ".1.t", 1);
         List<String> left = new ArrayList<>();
-        TaskSpec filled = FilledSpec.with(service.getTask(), text -> {
+        TaskSpec filled = SpecTemplates.with(service.getTask(), text -> {
             try {
                 return TaskTemplate.isValue(text) ? TaskTemplate.fillInValue(text, task) : text;
             } catch (IllegalArgumentException e) {

@@ -1,4 +1,4 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;

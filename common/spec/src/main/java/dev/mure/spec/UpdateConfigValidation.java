@@ -1,12 +1,11 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
-import static dev.mure.manager.state.spec.SpecValidation.checkDuration;
-import static dev.mure.manager.state.spec.SpecValidation.checkShare;
-import static dev.mure.manager.state.spec.SpecValidation.require;
+import static dev.mure.spec.SpecValidation.checkDuration;
+import static dev.mure.spec.SpecValidation.checkShare;
+import static dev.mure.spec.SpecValidation.require;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.v1.SetRollout;
 import dev.mure.v1.Share;
 import dev.mure.v1.UpdateConfig;
@@ -90,8 +89,8 @@ public record UpdateConfigValidation(String flags) {
      */
     private void checkStages(List<Share> stages) throws InvalidSpecException {
         String where = flags + "pause-after";
-        require(stages.size() <= Limits.STAGES,
-                where + ": " + stages.size() + " stages are too many: at most " + Limits.STAGES);
+        require(stages.size() <= SpecLimits.STAGES,
+                where + ": " + stages.size() + " stages are too many: at most " + SpecLimits.STAGES);
         for (int i = 0; i < stages.size(); i++) {
             Share stage = stages.get(i);
             checkShare(where, stage, 1);

@@ -1,11 +1,10 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
-import static dev.mure.manager.state.spec.SpecValidation.checkLabels;
-import static dev.mure.manager.state.spec.SpecValidation.checkText;
-import static dev.mure.manager.state.spec.SpecValidation.quoted;
-import static dev.mure.manager.state.spec.SpecValidation.require;
+import static dev.mure.spec.SpecValidation.checkLabels;
+import static dev.mure.spec.SpecValidation.checkText;
+import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.require;
 
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Mount;
 import dev.mure.v1.VolumeOptions;
@@ -26,8 +25,8 @@ final class MountValidation {
     private MountValidation() {}
 
     static void check(List<Mount> mounts) throws InvalidSpecException {
-        require(mounts.size() <= Limits.MOUNTS,
-                "mount: " + mounts.size() + " are too many: at most " + Limits.MOUNTS);
+        require(mounts.size() <= SpecLimits.MOUNTS,
+                "mount: " + mounts.size() + " are too many: at most " + SpecLimits.MOUNTS);
         Set<String> targets = new HashSet<>();
         for (Mount mount : mounts) {
             checkText("mount", List.of(mount.getSource(), mount.getTarget(), mount.getVolumeOptions().getSubpath()));

@@ -1,10 +1,9 @@
-package dev.mure.manager.state.spec;
+package dev.mure.spec;
 
-import static dev.mure.manager.state.spec.SpecValidation.checkDuration;
-import static dev.mure.manager.state.spec.SpecValidation.quoted;
-import static dev.mure.manager.state.spec.SpecValidation.require;
+import static dev.mure.spec.SpecValidation.checkDuration;
+import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.require;
 
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.NetworkAttachment;
@@ -40,7 +39,7 @@ final class NetworkValidation {
 
     static void check(ServiceSpec spec) throws InvalidSpecException {
         int count = spec.getTask().getNetworksCount();
-        require(count <= Limits.NETWORKS, "network: " + count + " are too many: at most " + Limits.NETWORKS);
+        require(count <= SpecLimits.NETWORKS, "network: " + count + " are too many: at most " + SpecLimits.NETWORKS);
         Set<String> given = new HashSet<>();
         for (NetworkAttachment network : spec.getTask().getNetworksList()) {
             String target = network.getTarget();
@@ -48,14 +47,14 @@ final class NetworkValidation {
             require(given.add(target), "network " + target + " is given twice: give all its aliases at once");
             checkAliases(network);
         }
-        require(!given.contains(TaskNetworks.HOST) || given.size() == 1,
+        require(!given.contains(BuiltInNetworks.HOST) || given.size() == 1,
                 "network host: tasks in the network of their node are in no other one: leave the others out");
         checkMode(spec.getEndpoint());
         checkDuration("drain-period", spec.getEndpoint().getDrainPeriod());
     }
 
     private static void checkAliases(NetworkAttachment network) throws InvalidSpecException {
-        require(network.getAliasesCount() == 0 || !network.getTarget().equals(TaskNetworks.HOST),
+        require(network.getAliasesCount() == 0 || !network.getTarget().equals(BuiltInNetworks.HOST),
                 "network host: no names are looked up there: leave out the aliases");
         for (String alias : network.getAliasesList()) {
             require(ALIAS.matcher(alias).matches(), "network " + network.getTarget() + ": alias " + quoted(alias)

@@ -1,0 +1,38 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>dev.mure</groupId>
+    <artifactId>mure</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>mure-spec</artifactId>
+  <name>Mure :: spec</name>
+  <description>Validation, defaults and comparison of service specs.</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-features</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-node</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+    </dependency>
+  </dependencies>
+</project>

@@ -2,7 +2,6 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.NodeTrouble;
 import dev.mure.manager.planning.Obstacle;
-import dev.mure.manager.planning.OwnPorts;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.scheduler.ClusterRoom;
 import dev.mure.manager.planning.scheduler.RefusingNode;
@@ -11,29 +10,19 @@ import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.state.spec.FilledSpec;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.HostPort;
 import dev.mure.node.ShellText;
-import dev.mure.node.registry.RegistryName;
 import dev.mure.spec.Constraints;
-import dev.mure.spec.MountText;
 import dev.mure.v1.Action;
-import dev.mure.v1.IngressPort;
 import dev.mure.v1.MachineRange;
-import dev.mure.v1.Mount;
 import dev.mure.v1.Node;
-import dev.mure.v1.PortConfig;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
-import dev.mure.v1.TaskState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** The one thing to do about a trouble: what leads back to a good state soonest and loses nothing. */
 final class NextStep {
@@ -69,9 +58,13 @@ final class NextStep {
     private static final String CPU_LIMIT = "resources.limits.nano_cpus";
 
     private final ClusterState state;
+    private final PortAdvice ports;
+    private final FailureAdvice failures;
 
     NextStep(ClusterState state) {
         this.state = state;
+        this.ports = new PortAdvice(state);
+        this.failures = new FailureAdvice(state, ports);
     }
 
     Step of(Cause cause) {
@@ -101,8 +94,8 @@ final class NextStep {
                     : new Step("have its tasks leave " + node.getName() + " for a moment, then make it active again",
                             "mure node update --availability drain " + ShellText.quoted(node.getName()))
                             .by(Action.Kind.DRAIN_NODE, node);
-            case Cause.AvoidedNode(Node node, Service service, Task failed) -> ofFailure(FailureWords.of(failed),
-                    failed, service)
+            case Cause.AvoidedNode(Node node, Service service, Task failed) -> failures
+                    .ofFailure(FailureWords.of(failed), failed, service)
                     .orElseGet(() -> new Step("find out what " + node.getName() + " has not that others have", ""));
             case Cause.Unplaced unplaced -> place(unplaced);
             case Cause.DataAway(Task task, Optional<Node> holder) -> holder
@@ -114,16 +107,14 @@ final class NextStep {
             case Cause.NodeAway(Task task) -> state.node(task.getNodeId())
                     .flatMap(node -> NodeTrouble.of(node).map(why -> repair(node, why)))
                     .orElseGet(() -> new Step("wait", ""));
-            case Cause.Failed(Trouble trouble, Task task, int _, long _) -> afterFailure(trouble, task);
+            case Cause.Failed(Trouble trouble, Task task, int _, long _) -> failures.afterFailure(trouble, task);
             case Cause.GivenUp(Task task) -> new Step("when the reason is mended, have it started again",
                     "mure service update --force " + serviceName(task))
                     .by(Action.Kind.RESTART, task.getServiceId(), serviceName(task));
-            case Cause.Slow(Task task) -> new Step("wait; the agent's log on " + nodeName(task) + " says what it does",
+            case Cause.Slow(Task task) -> new Step("wait; the agent's log on " + nodeName(state, task) + " says what it does",
                     "journalctl -u mure-agent");
             case Cause.Stopped stopped -> goOn(stopped);
-            case Cause.ClosedPort(Service service, ClosedPorts.Closed closed) -> new Step(
-                    "end that program on " + closed.nodes().getFirst().node().getName() + ", or publish another port",
-                    publish(closed.port(), free(closed.port()), service.getName()));
+            case Cause.ClosedPort(Service service, ClosedPorts.Closed closed) -> ports.forClosed(service, closed);
             case Cause.Nowhere(Trouble trouble, Service service, String _) -> switch (trouble) {
                 case NO_NODES -> new Step("add a node", ADD_NODE);
                 case CONSTRAINT_NOT_MET -> label(service,
@@ -138,7 +129,7 @@ final class NextStep {
                     .map(node -> new Step("start " + node.getName() + " again, or forget it if it is gone for good",
                             "mure node rm " + ShellText.quoted(NodeReference.of(state, node)))
                             .by(Action.Kind.REMOVE_NODE, node))
-                    .orElseGet(() -> new Step("wait; the agent's log on " + nodeName(tasks.getFirst())
+                    .orElseGet(() -> new Step("wait; the agent's log on " + nodeName(state, tasks.getFirst())
                             + " says what holds it up", "journalctl -u mure-agent"));
         };
     }
@@ -203,7 +194,7 @@ final class NextStep {
             case MAX_REPLICAS_REACHED -> new Step("add a node, or let one have more tasks of the service",
                     "mure service update --replicas-max-per-node "
                             + (spec(unplaced.task()).getPlacement().getMaxReplicas() + 1) + ' ' + service.getName());
-            case PORT_TAKEN -> port(service, unplaced.task(), suitable);
+            case PORT_TAKEN -> ports.forUnplaced(service, unplaced.task(), suitable);
             case VOLUME_BEING_REMOVED -> new Step("wait until the volume is removed", "mure volume ls");
             default -> new Step("add a node", ADD_NODE);
         };
@@ -261,192 +252,6 @@ final class NextStep {
                         "systemctl restart mure-agent");
     }
 
-    /** A service that is in its own way has more tasks than nodes; one that is in another's way takes the next port. */
-    private Step port(Service service, Task task, List<RefusingNode> suitable) {
-        List<RefusingNode> taken = suitable.stream().filter(node -> node.obstacle() == Obstacle.HOST_PORT).toList();
-        boolean ownTasks = taken.stream()
-                .flatMap(node -> node.reasons().stream())
-                .allMatch(why -> why.contains(" is held by " + service.getName() + '.'));
-        if (ownTasks && service.hasReplicated()) {
-            return new Step("add a node, or have no more tasks than nodes: each can give the port to one only",
-                    "mure service scale " + service.getName() + '=' + taken.size());
-        }
-        return spec(task).getPortsList()
-                .stream()
-                .filter(port -> suitable.stream().anyMatch(node -> isHeld(port, port.getPublishedPort(), node.node())))
-                .findFirst()
-                .map(port -> new Step("publish another port", publish(port, free(port, suitable), service.getName())))
-                .orElseGet(() -> new Step("publish another port", ""));
-    }
-
-    private int free(PortConfig port, List<RefusingNode> nodes) {
-        int next = port.getPublishedPort() % 65_535 + 1;
-        while (anyHolds(port, next, nodes)) {
-            next = next % 65_535 + 1;
-        }
-        return next;
-    }
-
-    private boolean anyHolds(PortConfig port, int number, List<RefusingNode> nodes) {
-        return nodes.stream().anyMatch(node -> isHeld(port, number, node.node()));
-    }
-
-    private boolean isHeld(PortConfig port, int number, Node node) {
-        PortConfig.Protocol protocol =
-                port.getProtocol() == PortConfig.Protocol.UDP ? PortConfig.Protocol.UDP : PortConfig.Protocol.TCP;
-        return state.loadOn(node.getId()).holders(new HostPort(protocol, number)) > 0;
-    }
-
-    private static String publish(PortConfig port, int published, String service) {
-        String protocol = port.getProtocol() == PortConfig.Protocol.UDP ? "udp" : "tcp";
-        return "mure service update --publish-rm " + port.getTargetPort() + '/' + protocol
-                + " --publish-add mode=host,target="
-                + port.getTargetPort() + ",published=" + published + ",protocol=" + protocol + ' ' + service;
-    }
-
-    /** The next one that nobody is known to have on any node. */
-    private int free(IngressPort port) {
-        PortConfig onNodes = PortConfig.newBuilder().setProtocol(port.getProtocol()).build();
-        Set<HostPort> taken = Stream.concat(
-                state.services().stream().flatMap(service -> service.getEndpoint().getPortsList().stream())
-                        .map(HostPort::of),
-                state.nodes().stream().flatMap(node -> node.getDescription().getClosedPortsList().stream())
-                        .map(closed -> new HostPort(closed.getProtocol(), closed.getNumber())))
-                .collect(Collectors.toSet());
-        Set<Integer> ofMure = OwnPorts.of(state).keySet();
-        return IntStream.iterate(port.getPublishedPort() % 65_535 + 1, next -> next % 65_535 + 1)
-                .filter(next -> !taken.contains(new HostPort(HostPort.of(port).protocol(), next))
-                        && !ofMure.contains(next)
-                        && state.nodes().stream().noneMatch(node -> isHeld(onNodes, next, node)))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private static String publish(IngressPort port, int published, String service) {
-        String protocol = port.getProtocol() == PortConfig.Protocol.UDP ? "udp" : "tcp";
-        String target = ",target=" + port.getTargetPort() + ",protocol=" + protocol
-                + (port.getOnlyAt().isEmpty() ? "" : ",only-at=" + port.getOnlyAt())
-                + (port.getClientAddressKept() ? ",client-address=kept" : "");
-        return "mure service update --publish-rm published=" + port.getPublishedPort() + target
-                + " --publish-add published=" + published + target + ' ' + service;
-    }
-
-    // ---- tasks that failed
-
-    private Step afterFailure(Trouble trouble, Task failed) {
-        Service service = state.service(failed.getServiceId()).orElseGet(Service::getDefaultInstance);
-        return ofFailure(trouble, failed, service)
-                .orElseGet(
-                        () -> new Step("wait for the next try; the agent's log on " + nodeName(failed) + " says more",
-                                "journalctl -u mure-agent"));
-    }
-
-    private Optional<Step> ofFailure(Trouble trouble, Task failed, Service service) {
-        String name = service.getName();
-        TaskSpec spec = spec(failed);
-        String update = "mure service update ";
-        return Optional.ofNullable(switch (trouble) {
-            case REGISTRY_LOGIN_MISSING,
-                    REGISTRY_LOGIN_REFUSED -> new Step("log in where you run this, and send the login along",
-                            RegistryName.loginCommand(RegistryName.of(spec.getContainer().getImage())) + " && " + update
-                                    + "--with-registry-auth " + name);
-            case REGISTRY_BUSY ->
-                    new Step("wait: it is asked again by itself, and what runs goes on; some give more to those who"
-                            + " log in and send the login along with 'mure service update --with-registry-auth " + name
-                            + "'", "");
-            case REGISTRY_UNREACHABLE ->
-                    new Step("wait; if it is there, see on " + nodeName(failed) + " what keeps them apart",
-                            "docker pull " + ShellText.quoted(spec.getContainer().getImage()));
-            case DISK_FULL -> hasEngine(failed)
-                    ? new Step("make room on " + nodeName(failed) + ", for example there with",
-                            "docker image prune --all")
-                    : new Step("make room on " + nodeName(failed) + "; there this says which disk is full", "df -h");
-            case PORT_TAKEN_BY_OTHERS -> spec.getPortsList()
-                    .stream()
-                    .filter(port -> port.getPublishedPort() != 0)
-                    .findFirst()
-                    .map(port -> new Step(
-                            "end the program on " + nodeName(failed) + " that has the port, or publish another",
-                            publish(port, free(port, List.of()), name)))
-                    .orElse(null);
-            case MOUNT_REFUSED -> spec.getContainer()
-                    .getMountsList()
-                    .stream()
-                    .filter(mount -> mount.getType() == Mount.Type.BIND)
-                    .findFirst()
-                    .map(mount -> new Step("on " + nodeName(failed) + ", make the folder",
-                            "mkdir -p " + ShellText.quoted(mount.getSource())))
-                    .orElseGet(
-                            () -> new Step("mend the mount", update + "--mount-rm TARGET --mount-add MOUNT " + name));
-            case VOLUME_DIFFERS -> spec.getContainer()
-                    .getMountsList()
-                    .stream()
-                    .filter(mount -> failed.getStatus().getError().startsWith("volume " + mount.getSource() + " is "))
-                    .findFirst()
-                    .map(mount -> new Step("give the volume with the new options another name",
-                            update + "--mount-rm " + ShellText.quoted(mount.getTarget()) + " --mount-add "
-                                    + ShellText.quoted(
-                                            MountText.of(mount.toBuilder().setSource(mount.getSource() + "-2").build()))
-                                    + ' ' + name))
-                    .orElse(null);
-            case FILE_MISSING ->
-                    new Step("make it again, then have the service refer to the new one", missingFile(failed, name));
-            case OUT_OF_MEMORY -> memory(spec, name);
-            case PROGRAM_KILLED -> new Step(
-                    "if it was the machine, the kernel's log on " + nodeName(failed) + " names what it killed",
-                    "journalctl -k | grep -i 'out of memory'");
-            case IMAGE_MISSING, COMMAND_MISSING, UNHEALTHY, PROGRAM_ENDED ->
-                    back(service, failed).orElseGet(() -> switch (trouble) {
-                        case IMAGE_MISSING -> new Step("push that image, or name one that the registry has",
-                                update + "--image IMAGE " + name)
-                                .by(Action.Kind.UPDATE_IMAGE, service);
-                        case COMMAND_MISSING ->
-                                new Step("name a command that the image has", update + "--entrypoint COMMAND " + name);
-                        case UNHEALTHY -> new Step(
-                                "mend what the check found; if the program only takes long to start, give it time",
-                                update + "--health-start-period 1m " + name);
-                        default -> failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
-                                ? new Step("if it is there to end, say so; else mend what makes it end",
-                                        update + "--restart-condition on-failure " + name)
-                                : new Step("mend what its last words say, in the image or in its options",
-                                        update + "--image IMAGE " + name)
-                                        .by(Action.Kind.UPDATE_IMAGE, service);
-                    });
-            default -> null;
-        });
-    }
-
-    private boolean hasEngine(Task task) {
-        return state.node(task.getNodeId()).filter(node -> node.getDescription().getRuntime().equals("process"))
-                .isEmpty();
-    }
-
-    /** Where the same service worked before, that is the way out; what failed can be mended in peace. */
-    private Optional<Step> back(Service service, Task failed) {
-        return failed.getRevision() == service.getRevision()
-                ? Rollback.target(state, service)
-                        .map(good -> new Step("go back to revision " + good.getNumber() + ", which worked",
-                                "mure service rollback " + service.getName())
-                                .by(Action.Kind.ROLL_BACK, service))
-                : Optional.empty();
-    }
-
-    private static Step memory(TaskSpec spec, String service) {
-        long limit = spec.getResources().getLimits().getMemoryBytes();
-        return limit > 0
-                ? new Step("give it more", "mure service update --limit-memory "
-                        + new Shortage(Shortage.Resource.MEMORY, limit, 0).amount(2 * limit) + ' ' + service)
-                : new Step("reserve what it needs, so that it goes where there is room",
-                        "mure service update --reserve-memory BYTES " + service);
-    }
-
-    private static String missingFile(Task failed, String service) {
-        String[] words = failed.getStatus().getError().split(" ", 3);
-        return "mure " + words[0] + " create " + words[1] + " FILE && mure service update --" + words[0] + "-rm "
-                + words[1] + " --"
-                + words[0] + "-add " + words[1] + ' ' + service;
-    }
-
     // ---- updates
 
     private Step goOn(Cause.Stopped stopped) {
@@ -488,7 +293,7 @@ final class NextStep {
         return state.service(task.getServiceId()).map(Service::getName).orElse("SERVICE");
     }
 
-    private String nodeName(Task task) {
+    static String nodeName(ClusterState state, Task task) {
         return state.node(task.getNodeId()).map(Node::getName).orElse("its node");
     }
 

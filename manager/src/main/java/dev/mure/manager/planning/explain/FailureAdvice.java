@@ -1,0 +1,147 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.planning.explain.NextStep.Step;
+import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.scheduler.Shortage;
+import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.ShellText;
+import dev.mure.node.registry.RegistryName;
+import dev.mure.spec.MountText;
+import dev.mure.v1.Action;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import java.util.Optional;
+
+/** Advises on tasks that failed, by the kind of failure. */
+final class FailureAdvice {
+
+    private final ClusterState state;
+    private final PortAdvice ports;
+
+    FailureAdvice(ClusterState state, PortAdvice ports) {
+        this.state = state;
+        this.ports = ports;
+    }
+
+    Step afterFailure(Trouble trouble, Task failed) {
+        Service service = state.service(failed.getServiceId()).orElseGet(Service::getDefaultInstance);
+        return ofFailure(trouble, failed, service)
+                .orElseGet(
+                        () -> new Step("wait for the next try; the agent's log on " + nodeName(failed) + " says more",
+                                "journalctl -u mure-agent"));
+    }
+
+    Optional<Step> ofFailure(Trouble trouble, Task failed, Service service) {
+        String name = service.getName();
+        TaskSpec spec = FilledSpec.of(state, failed);
+        String update = "mure service update ";
+        return Optional.ofNullable(switch (trouble) {
+            case REGISTRY_LOGIN_MISSING,
+                    REGISTRY_LOGIN_REFUSED -> new Step("log in where you run this, and send the login along",
+                            RegistryName.loginCommand(RegistryName.of(spec.getContainer().getImage())) + " && " + update
+                                    + "--with-registry-auth " + name);
+            case REGISTRY_BUSY ->
+                    new Step("wait: it is asked again by itself, and what runs goes on; some give more to those who"
+                            + " log in and send the login along with 'mure service update --with-registry-auth " + name
+                            + "'", "");
+            case REGISTRY_UNREACHABLE ->
+                    new Step("wait; if it is there, see on " + nodeName(failed) + " what keeps them apart",
+                            "docker pull " + ShellText.quoted(spec.getContainer().getImage()));
+            case DISK_FULL -> hasEngine(failed)
+                    ? new Step("make room on " + nodeName(failed) + ", for example there with",
+                            "docker image prune --all")
+                    : new Step("make room on " + nodeName(failed) + "; there this says which disk is full", "df -h");
+            case PORT_TAKEN_BY_OTHERS -> spec.getPortsList()
+                    .stream()
+                    .filter(port -> port.getPublishedPort() != 0)
+                    .findFirst()
+                    .map(port -> new Step(
+                            "end the program on " + nodeName(failed) + " that has the port, or publish another",
+                            ports.moveCommand(port, name)))
+                    .orElse(null);
+            case MOUNT_REFUSED -> spec.getContainer()
+                    .getMountsList()
+                    .stream()
+                    .filter(mount -> mount.getType() == Mount.Type.BIND)
+                    .findFirst()
+                    .map(mount -> new Step("on " + nodeName(failed) + ", make the folder",
+                            "mkdir -p " + ShellText.quoted(mount.getSource())))
+                    .orElseGet(
+                            () -> new Step("mend the mount", update + "--mount-rm TARGET --mount-add MOUNT " + name));
+            case VOLUME_DIFFERS -> spec.getContainer()
+                    .getMountsList()
+                    .stream()
+                    .filter(mount -> failed.getStatus().getError().startsWith("volume " + mount.getSource() + " is "))
+                    .findFirst()
+                    .map(mount -> new Step("give the volume with the new options another name",
+                            update + "--mount-rm " + ShellText.quoted(mount.getTarget()) + " --mount-add "
+                                    + ShellText.quoted(
+                                            MountText.of(mount.toBuilder().setSource(mount.getSource() + "-2").build()))
+                                    + ' ' + name))
+                    .orElse(null);
+            case FILE_MISSING ->
+                    new Step("make it again, then have the service refer to the new one", missingFile(failed, name));
+            case OUT_OF_MEMORY -> memory(spec, name);
+            case PROGRAM_KILLED -> new Step(
+                    "if it was the machine, the kernel's log on " + nodeName(failed) + " names what it killed",
+                    "journalctl -k | grep -i 'out of memory'");
+            case IMAGE_MISSING, COMMAND_MISSING, UNHEALTHY, PROGRAM_ENDED ->
+                    back(service, failed).orElseGet(() -> switch (trouble) {
+                        case IMAGE_MISSING -> new Step("push that image, or name one that the registry has",
+                                update + "--image IMAGE " + name)
+                                .by(Action.Kind.UPDATE_IMAGE, service);
+                        case COMMAND_MISSING ->
+                                new Step("name a command that the image has", update + "--entrypoint COMMAND " + name);
+                        case UNHEALTHY -> new Step(
+                                "mend what the check found; if the program only takes long to start, give it time",
+                                update + "--health-start-period 1m " + name);
+                        default -> failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
+                                ? new Step("if it is there to end, say so; else mend what makes it end",
+                                        update + "--restart-condition on-failure " + name)
+                                : new Step("mend what its last words say, in the image or in its options",
+                                        update + "--image IMAGE " + name)
+                                        .by(Action.Kind.UPDATE_IMAGE, service);
+                    });
+            default -> null;
+        });
+    }
+
+    private boolean hasEngine(Task task) {
+        return state.node(task.getNodeId()).filter(node -> node.getDescription().getRuntime().equals("process"))
+                .isEmpty();
+    }
+
+    /** Where the same service worked before, that is the way out; what failed can be mended in peace. */
+    private Optional<Step> back(Service service, Task failed) {
+        return failed.getRevision() == service.getRevision()
+                ? Rollback.target(state, service)
+                        .map(good -> new Step("go back to revision " + good.getNumber() + ", which worked",
+                                "mure service rollback " + service.getName())
+                                .by(Action.Kind.ROLL_BACK, service))
+                : Optional.empty();
+    }
+
+    private static Step memory(TaskSpec spec, String service) {
+        long limit = spec.getResources().getLimits().getMemoryBytes();
+        return limit > 0
+                ? new Step("give it more", "mure service update --limit-memory "
+                        + new Shortage(Shortage.Resource.MEMORY, limit, 0).amount(2 * limit) + ' ' + service)
+                : new Step("reserve what it needs, so that it goes where there is room",
+                        "mure service update --reserve-memory BYTES " + service);
+    }
+
+    private static String missingFile(Task failed, String service) {
+        String[] words = failed.getStatus().getError().split(" ", 3);
+        return "mure " + words[0] + " create " + words[1] + " FILE && mure service update --" + words[0] + "-rm "
+                + words[1] + " --"
+                + words[0] + "-add " + words[1] + ' ' + service;
+    }
+
+    private String nodeName(Task task) {
+        return NextStep.nodeName(state, task);
+    }
+}

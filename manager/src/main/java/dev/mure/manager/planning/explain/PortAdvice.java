@@ -1,0 +1,111 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.planning.Obstacle;
+import dev.mure.manager.planning.OwnPorts;
+import dev.mure.manager.planning.explain.NextStep.Step;
+import dev.mure.manager.planning.scheduler.RefusingNode;
+import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.HostPort;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Node;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Advises on ports that are taken, with a command that publishes a free one. */
+final class PortAdvice {
+
+    private final ClusterState state;
+
+    PortAdvice(ClusterState state) {
+        this.state = state;
+    }
+
+    /** For a published port that another program holds. */
+    Step forClosed(Service service, ClosedPorts.Closed closed) {
+        return new Step(
+                "end that program on " + closed.nodes().getFirst().node().getName() + ", or publish another port",
+                publish(closed.port(), free(closed.port()), service.getName()));
+    }
+
+    /** Returns the command that moves a host-mode port to the next number. */
+    String moveCommand(PortConfig port, String service) {
+        return publish(port, free(port, List.of()), service);
+    }
+
+    /** A service that is in its own way has more tasks than nodes; one that is in another's way takes the next port. */
+    Step forUnplaced(Service service, Task task, List<RefusingNode> suitable) {
+        List<RefusingNode> taken = suitable.stream().filter(node -> node.obstacle() == Obstacle.HOST_PORT).toList();
+        boolean ownTasks = taken.stream()
+                .flatMap(node -> node.reasons().stream())
+                .allMatch(why -> why.contains(" is held by " + service.getName() + '.'));
+        if (ownTasks && service.hasReplicated()) {
+            return new Step("add a node, or have no more tasks than nodes: each can give the port to one only",
+                    "mure service scale " + service.getName() + '=' + taken.size());
+        }
+        return FilledSpec.of(state, task).getPortsList()
+                .stream()
+                .filter(port -> suitable.stream().anyMatch(node -> isHeld(port, port.getPublishedPort(), node.node())))
+                .findFirst()
+                .map(port -> new Step("publish another port", publish(port, free(port, suitable), service.getName())))
+                .orElseGet(() -> new Step("publish another port", ""));
+    }
+
+    private int free(PortConfig port, List<RefusingNode> nodes) {
+        int next = port.getPublishedPort() % 65_535 + 1;
+        while (anyHolds(port, next, nodes)) {
+            next = next % 65_535 + 1;
+        }
+        return next;
+    }
+
+    private boolean anyHolds(PortConfig port, int number, List<RefusingNode> nodes) {
+        return nodes.stream().anyMatch(node -> isHeld(port, number, node.node()));
+    }
+
+    private boolean isHeld(PortConfig port, int number, Node node) {
+        PortConfig.Protocol protocol =
+                port.getProtocol() == PortConfig.Protocol.UDP ? PortConfig.Protocol.UDP : PortConfig.Protocol.TCP;
+        return state.loadOn(node.getId()).holders(new HostPort(protocol, number)) > 0;
+    }
+
+    private static String publish(PortConfig port, int published, String service) {
+        String protocol = port.getProtocol() == PortConfig.Protocol.UDP ? "udp" : "tcp";
+        return "mure service update --publish-rm " + port.getTargetPort() + '/' + protocol
+                + " --publish-add mode=host,target="
+                + port.getTargetPort() + ",published=" + published + ",protocol=" + protocol + ' ' + service;
+    }
+
+    /** The next one that nobody is known to have on any node. */
+    private int free(IngressPort port) {
+        PortConfig onNodes = PortConfig.newBuilder().setProtocol(port.getProtocol()).build();
+        Set<HostPort> taken = Stream.concat(
+                state.services().stream().flatMap(service -> service.getEndpoint().getPortsList().stream())
+                        .map(HostPort::of),
+                state.nodes().stream().flatMap(node -> node.getDescription().getClosedPortsList().stream())
+                        .map(closed -> new HostPort(closed.getProtocol(), closed.getNumber())))
+                .collect(Collectors.toSet());
+        Set<Integer> ofMure = OwnPorts.of(state).keySet();
+        return IntStream.iterate(port.getPublishedPort() % 65_535 + 1, next -> next % 65_535 + 1)
+                .filter(next -> !taken.contains(new HostPort(HostPort.of(port).protocol(), next))
+                        && !ofMure.contains(next)
+                        && state.nodes().stream().noneMatch(node -> isHeld(onNodes, next, node)))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static String publish(IngressPort port, int published, String service) {
+        String protocol = port.getProtocol() == PortConfig.Protocol.UDP ? "udp" : "tcp";
+        String target = ",target=" + port.getTargetPort() + ",protocol=" + protocol
+                + (port.getOnlyAt().isEmpty() ? "" : ",only-at=" + port.getOnlyAt())
+                + (port.getClientAddressKept() ? ",client-address=kept" : "");
+        return "mure service update --publish-rm published=" + port.getPublishedPort() + target
+                + " --publish-add published=" + published + target + ' ' + service;
+    }
+}

@@ -33,7 +33,7 @@ record FileCreate(Noun noun) implements Command {
                 .setKind(noun.kind())
                 .setName(input.name())
                 .addAllLabels(Labels.change(List.of(), List.of(), flags.values("--label"), "--label"))
-                .setData(input.read(noun, invocation.in()))
+                .setData(input.read(noun, invocation))
                 .setTemplateDriver(Objects.requireNonNullElse(flags.value("--template-driver"), ""))
                 .build();
         invocation.out().append(invocation.client().call(request, CreateFileResponse.getDefaultInstance()).getId())

@@ -1,6 +1,7 @@
 package dev.mure.cli.command.file;
 
 import com.google.protobuf.ByteString;
+import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandFailure;
 import dev.mure.cli.process.ExitCode;
@@ -30,9 +31,9 @@ record FileInput(String name, String file) {
         return new FileInput(arguments.getFirst(), arguments.get(1));
     }
 
-    ByteString read(Noun noun, InputStream standardInput) {
+    ByteString read(Noun noun, Invocation invocation) {
         byte[] bytes;
-        try (InputStream in = file.equals("-") ? standardInput : Files.newInputStream(Path.of(file))) {
+        try (InputStream in = file.equals("-") ? invocation.in() : Files.newInputStream(Path.of(file))) {
             bytes = in.readNBytes(noun.maxBytes() + 1);
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.FAILURE, what() + " can't be read: " + PrivateFile.reason(e));
@@ -42,7 +43,17 @@ record FileInput(String name, String file) {
                     what() + (bytes.length == 0 ? " is empty" : " is too large") + ": a " + noun.word()
                             + " has 1 to " + noun.maxBytes() + " bytes");
         }
-        return ByteString.copyFrom(bytes);
+        ByteString content = ByteString.copyFrom(bytes);
+        if (noun == Noun.SECRET && isOneLineWithNewline(content)) {
+            invocation.warn(List.of(what() + " ends with a newline, which is part of the secret: to leave it out, use"
+                    + " printf %s instead of echo"));
+        }
+        return content;
+    }
+
+    /** Such as a password from echo. Keys and certificates have several lines, and need their last newline. */
+    private static boolean isOneLineWithNewline(ByteString content) {
+        return content.isValidUtf8() && content.toStringUtf8().indexOf('\n') == content.toStringUtf8().length() - 1;
     }
 
     private String what() {

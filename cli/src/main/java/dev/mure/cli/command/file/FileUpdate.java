@@ -42,7 +42,7 @@ record FileUpdate(Noun noun) implements Command {
                 .addAllAddLabels(Labels.change(List.of(), List.of(), flags.values("--label-add"), "--label-add"))
                 .addAllRemoveLabels(flags.values("--label-rm"));
         if (content) {
-            request.setData(FileInput.of(flags.arguments()).read(noun, invocation.in()));
+            request.setData(FileInput.of(flags.arguments()).read(noun, invocation));
         }
         UpdateFileResponse response = invocation.client()
                 .call(request.setRequest(invocation.newRequest(0)).build(), UpdateFileResponse.getDefaultInstance());

@@ -15,7 +15,7 @@ record LabRun(Program program) implements Command {
                         + " has one: 10s counts from the beginning, +10s from the end of the line above. The first line that fails ends the script.",
                 "",
                 "'load' sends HTTP requests to a published port until the script ends, and then says how many got no answer. A command after '!'"
-                        + " has to fail, and one after 'echo TEXT |' reads that text. 'mure demo --script' prints a longer example.")
+                        + " has to fail, and one after 'echo [-n] TEXT |' reads that text. 'mure demo --script' prints a longer example.")
                 .footer("", "Example:", "  mure service create --name web --replicas 3 --publish 8080:80 web:1",
                         "  load 8080", "  10s kill leader", "  status --wait", "  +5s restart")
                 .build();

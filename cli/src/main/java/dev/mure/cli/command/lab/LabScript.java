@@ -141,7 +141,13 @@ record LabScript(List<Step> steps) {
                     "expected a command for the lab's cluster, such as 'mure service ls'; faults stand without 'mure lab'");
         }
         return new Action.Type(words.subList(1, words.size()),
-                piped ? Optional.of(String.join(" ", line.subList(1, pipe)) + "\n") : Optional.empty(), fails);
+                piped ? Optional.of(echoed(line.subList(1, pipe))) : Optional.empty(), fails);
+    }
+
+    private static String echoed(List<String> arguments) {
+        return arguments.indexOf("-n") == 0
+                ? String.join(" ", arguments.subList(1, arguments.size()))
+                : String.join(" ", arguments) + "\n";
     }
 
     private static Action load(List<String> words) {

@@ -77,6 +77,23 @@ class FileCommandsTest extends TestWithManager {
         assertThat(manager.requests()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"secret create, hunter\\n, true", "secret update, hunter\\r\\n, true", "secret create, hunter, false",
+        "secret create, BEGIN KEY\\nEND KEY\\n, false", "config create, port=1\\n, false"})
+    void warnsOfANewlineAfterAOneLineSecret(String command, String content, boolean warned) throws IOException {
+        manager.answer("CreateFile", CreateFileResponse.getDefaultInstance())
+                .answer("UpdateFile", UpdateFileResponse.getDefaultInstance());
+        Path file = Files.writeString(folder.resolve("content"), content.translateEscapes());
+
+        Run run = mure((command + " db " + file).split(" "));
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(run.err()).isEqualTo(warned
+                ? "mure: " + file + " ends with a newline, which is part of the secret: to leave it out, use printf %s"
+                        + " instead of echo\n"
+                : "");
+    }
+
     @Test
     void newContentNamesTheServicesThatGetIt() throws IOException {
         manager.answer("UpdateFile", UpdateFileResponse.newBuilder().setId("f2")

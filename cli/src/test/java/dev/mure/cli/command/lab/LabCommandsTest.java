@@ -93,6 +93,7 @@ class LabCommandsTest {
                 3s say It's "all" | text
                 +2s load 8080
                 ! echo two  words | mure secret create taken -
+                echo -n word | mure secret create bare -
                 mure exec web sh '|' echo
                 """).steps();
 
@@ -100,9 +101,10 @@ class LabCommandsTest {
                 new Action.Say("It's \"all\" | text"),
                 new Action.BeginLoad(8080),
                 new Action.Type(List.of("secret", "create", "taken", "-"), Optional.of("two words\n"), true),
+                new Action.Type(List.of("secret", "create", "bare", "-"), Optional.of("word"), false),
                 new Action.Type(List.of("exec", "web", "sh", "|", "echo"), Optional.empty(), false));
         assertThat(steps).extracting(step -> step.at().toSeconds() + "+" + step.delay().toSeconds())
-                .containsExactly("3+0", "3+2", "3+0", "3+0");
+                .containsExactly("3+0", "3+2", "3+0", "3+0", "3+0");
     }
 
     @Test

@@ -5,6 +5,7 @@ import com.google.protobuf.MessageOrBuilder;
 import dev.mure.cli.process.Environment;
 import dev.mure.docker.DockerText;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The flags that change one list of a message: a row in a table of flags. Of {@code --label} a command that makes something has just that,
@@ -74,6 +75,11 @@ public record ListFlags<T>(String shortName, String name, String label, String r
         /** Whether a removal finds something. */
         boolean finds(List<T> list, String removed, String removeFlag);
 
+        /** Describes the outcome of a removal that could be read in more than one way. */
+        default Optional<String> ambiguity(List<T> list, String removed, String removeFlag) {
+            return Optional.empty();
+        }
+
         /** What there is to remove. */
         List<String> names(List<T> list);
     }
@@ -104,13 +110,15 @@ public record ListFlags<T>(String shortName, String name, String label, String r
         change(message, flags.values(remove()), flags.values(add()), add(), environment);
     }
 
-    /** Notes what is to be removed and is not there. */
-    public void noteVainRemovals(Flags flags, MessageOrBuilder message, VainRemovals vain) {
+    /** Notes removals that match nothing or are ambiguous. */
+    public void warnOfRemovals(Flags flags, MessageOrBuilder message, RemovalWarnings warnings) {
         for (String removed : flags.values(remove())) {
             List<T> list = place.read(message);
             if (!rule.finds(list, removed, remove())) {
-                vain.add(remove(), removed, rule.names(list));
+                warnings.add(remove(), removed, rule.names(list));
             }
+            rule.ambiguity(list, removed, remove())
+                    .ifPresent(outcome -> warnings.addAmbiguous(remove(), removed, outcome));
         }
     }
 

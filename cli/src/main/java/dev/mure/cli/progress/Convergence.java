@@ -163,7 +163,7 @@ public final class Convergence {
                 lines.add(slot.id() + ": " + slot.error());
             }
         }
-        lines.add("see 'mure explain " + name + "'");
+        lines.add("see 'mure explain " + serviceName() + "'");
         return lines;
     }
 
@@ -213,7 +213,7 @@ public final class Convergence {
     /** Why nothing runs, or not all reach it; empty if there is no more to say. */
     private String remark(ServiceProgress progress) {
         if (isCompleted(progress)) {
-            return "complete: its tasks have done their work; 'mure service update --force " + name
+            return "complete: its tasks have done their work; 'mure service update --force " + serviceName()
                     + "' runs them again";
         }
         ServiceView service = progress.getService();

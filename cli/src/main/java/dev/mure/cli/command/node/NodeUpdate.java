@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.Labels;
-import dev.mure.cli.command.VainRemovals;
+import dev.mure.cli.command.RemovalWarnings;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.v1.CertificateRole;
@@ -67,12 +67,12 @@ final class NodeUpdate implements Command {
                 default -> throw Flags.invalid("--role", role, "worker or manager");
             });
         }
-        VainRemovals vain = vainRemovals(invocation, node);
+        RemovalWarnings warnings = removalWarnings(invocation, node);
         if (flags.isSet("--plan")) {
             PlanNodeUpdateResponse plan = invocation.client()
                     .call(PlanNodeUpdateRequest.newBuilder().setUpdate(request).build(),
                             PlanNodeUpdateResponse.getDefaultInstance());
-            vain.tell(invocation);
+            warnings.tell(invocation);
             invocation.out().append(NodePlanText.print(node, plan));
             return NodePlanText.blocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
         }
@@ -80,7 +80,7 @@ final class NodeUpdate implements Command {
         String id = invocation.client()
                 .call(request.setRequest(invocation.newRequest(0)).build(), UpdateNodeResponse.getDefaultInstance())
                 .getId();
-        vain.tell(invocation);
+        warnings.tell(invocation);
         invocation.out().append(node).append('\n');
         if (request.getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER) {
             RoleChange.warnIfNoManagerJoins(invocation, node, id);
@@ -91,13 +91,13 @@ final class NodeUpdate implements Command {
         return ExitCode.OK;
     }
 
-    private static VainRemovals vainRemovals(Invocation invocation, String node) {
-        VainRemovals vain = new VainRemovals();
+    private static RemovalWarnings removalWarnings(Invocation invocation, String node) {
+        RemovalWarnings warnings = new RemovalWarnings();
         List<String> removed = invocation.flags().values("--label-rm");
         NodeView before = removed.isEmpty() ? null : RoleChange.find(invocation, node);
         if (before != null) {
-            vain.addUnknown("--label-rm", removed, Labels.keys(before.getNode().getLabelsList()));
+            warnings.addUnknown("--label-rm", removed, Labels.keys(before.getNode().getLabelsList()));
         }
-        return vain;
+        return warnings;
     }
 }

@@ -11,13 +11,13 @@ import dev.mure.docker.PortText;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceSpecOrBuilder;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Published ports with their changes. */
@@ -59,15 +59,18 @@ final class PublishedPorts implements ListFlags.Rule<PortEntry> {
         for (String text : removed) {
             result.removeAll(unwanted(removeFlag, text, result));
         }
-        Map<Door, PortEntry> taken = new HashMap<>();
-        result.forEach(port -> taken.put(Door.of(port), port));
+        Map<Binding, PortEntry> taken = new HashMap<>();
+        result.forEach(port -> taken.put(Binding.of(port), port));
         for (String text : added) {
             for (PortEntry port : Flags.parse(addFlag, text, PortText::parse)) {
                 if (result.add(port) && port.published() != 0) {
-                    PortEntry other = taken.putIfAbsent(Door.of(port), port);
+                    PortEntry other = taken.putIfAbsent(Binding.of(port), port);
                     if (other != null) {
                         throw Flags.invalid(addFlag, text, "another published port: " + port.published()
-                                + " leads to port " + other.target() + " already");
+                                + " leads to port " + other.target() + " already"
+                                + (ports.contains(other)
+                                        ? "; to move it, add " + removeFlag + ' ' + removal(other)
+                                        : ""));
                     }
                 }
             }
@@ -76,9 +79,9 @@ final class PublishedPorts implements ListFlags.Rule<PortEntry> {
     }
 
     /** Where a port is published: it leads to one port of the tasks. */
-    private record Door(PortConfig.Protocol protocol, int published) {
-        static Door of(PortEntry port) {
-            return new Door(port.protocol(), port.published());
+    private record Binding(PortConfig.Protocol protocol, int published) {
+        static Binding of(PortEntry port) {
+            return new Binding(port.protocol(), port.published());
         }
     }
 
@@ -89,11 +92,47 @@ final class PublishedPorts implements ListFlags.Rule<PortEntry> {
 
     @Override
     public List<String> names(List<PortEntry> ports) {
-        List<String> names = new ArrayList<>();
-        for (PortEntry port : ports) {
-            names.add(port.published() + ":" + port.target() + '/' + DockerText.of(port.protocol()));
+        return ports.stream().map(PublishedPorts::name).toList();
+    }
+
+    /** A bare number closes the ports with that target, as in Docker, even if another port is published under it. */
+    @Override
+    public Optional<String> ambiguity(List<PortEntry> ports, String removed, String removeFlag) {
+        Set<PortEntry> closed = unwanted(removeFlag, removed, ports);
+        if (isWhole(removed) || closed.isEmpty()) {
+            return Optional.empty();
         }
-        return names;
+        PortEntry first = closed.iterator().next();
+        int number = number(removeFlag, removed);
+        return ports.stream()
+                .filter(port -> port.protocol() == first.protocol() && port.published() == number
+                        && !closed.contains(port))
+                .findFirst()
+                .map(open -> "means the container's port and closes "
+                        + String.join(", ", names(ports.stream().filter(closed::contains).toList())) + ", not "
+                        + name(open) + ": to close that one, use " + removeFlag + ' ' + removal(open));
+    }
+
+    private static String name(PortEntry port) {
+        return port.published() + ":" + port.target() + '/' + DockerText.of(port.protocol());
+    }
+
+    /** Returns the text that removes exactly this port. */
+    private static String removal(PortEntry port) {
+        if (port.onlyAt().isEmpty() && !port.clientAddressKept()) {
+            return name(port);
+        }
+        return "published=" + port.published() + ",target=" + port.target() + ",protocol="
+                + DockerText.of(port.protocol()) + (port.onlyAt().isEmpty() ? "" : ",only-at=" + port.onlyAt())
+                + (port.clientAddressKept() ? ",client-address=kept" : "");
+    }
+
+    private static boolean isWhole(String text) {
+        return text.indexOf('=') >= 0 || text.indexOf(':') >= 0;
+    }
+
+    private static int number(String flag, String text) {
+        return Flags.parse(flag, text, _ -> PortText.number(text.split("/", 2)[0], PORT));
     }
 
     /**
@@ -101,7 +140,7 @@ final class PublishedPorts implements ListFlags.Rule<PortEntry> {
      * container's port, and the published one only where no port of the container has it.
      */
     private static Set<PortEntry> unwanted(String flag, String text, Collection<PortEntry> ports) {
-        if (text.indexOf('=') >= 0 || text.indexOf(':') >= 0) {
+        if (isWhole(text)) {
             Set<PortEntry> named = Set.copyOf(Flags.parse(flag, text, PortText::parse));
             Set<PortEntry> found = new HashSet<>();
             for (PortEntry port : ports) {
@@ -116,7 +155,7 @@ final class PublishedPorts implements ListFlags.Rule<PortEntry> {
         PortConfig.Protocol protocol = slash < 0
                 ? PortConfig.Protocol.TCP
                 : Flags.parse(flag, text, _ -> PortText.protocol(text.substring(slash + 1), PORT));
-        int number = Flags.parse(flag, text, _ -> PortText.number(slash < 0 ? text : text.substring(0, slash), PORT));
+        int number = number(flag, text);
         Set<PortEntry> targets = new HashSet<>();
         Set<PortEntry> published = new HashSet<>();
         for (PortEntry port : ports) {

@@ -81,7 +81,7 @@ final class ServiceUpdate implements Command {
         ServiceChange.Made made = resumes
                 ? ServiceChange.resume(invocation, service, ifRevision)
                 : ServiceChange.make(invocation, service, change, ifRevision);
-        SpecFlags.vainRemovals(invocation, made.before().getSpec()).tell(invocation);
+        SpecFlags.removalWarnings(invocation, made.before().getSpec()).tell(invocation);
         invocation.warn(made.response().getWarningsList());
         invocation.out().append(service).append('\n');
         boolean unchanged = made.response().getEffect() == UpdateServiceResponse.Effect.UNCHANGED;
@@ -93,7 +93,7 @@ final class ServiceUpdate implements Command {
 
     private static ExitCode plan(Invocation invocation, String service, ServiceChange.Planned planned,
             boolean resumes) {
-        SpecFlags.vainRemovals(invocation, planned.before().getSpec()).tell(invocation);
+        SpecFlags.removalWarnings(invocation, planned.before().getSpec()).tell(invocation);
         PlanUpdateResponse plan = !resumes && planned.changesNothing()
                 ? PlanUpdateResponse.newBuilder().setEffect(UpdateServiceResponse.Effect.UNCHANGED).build()
                 : invocation.client().call(PlanUpdateRequest.newBuilder().setUpdate(planned.request()).build(),

@@ -5,12 +5,13 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.ForeignFlag;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.VainRemovals;
+import dev.mure.cli.command.RemovalWarnings;
 import dev.mure.cli.command.policy.PolicyFlags;
 import dev.mure.cli.process.Environment;
 import dev.mure.cli.process.WrongUsage;
 import dev.mure.docker.ShareText;
 import dev.mure.docker.ShellWords;
+import dev.mure.spec.SharedMemory;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.GlobalJobMode;
@@ -48,6 +49,8 @@ final class SpecFlags {
         PolicyFlags.UPDATE.declare(specs);
         PolicyFlags.ROLLBACK.declare(specs);
         SpecTable.FIELDS.forEach(flag -> flag.declare(specs.group(SpecTable.group(flag.path()))));
+        specs.group("Resources").value("--shm-size", "BYTES",
+                "Size of /dev/shm, for example 256M; 0 = the engine's default, 64M. Short for a tmpfs mount.");
         HealthFlags.declare(specs.group("Health"));
         CapabilityFlags.declare(specs.group("Container"));
         LogFlags.declare(specs);
@@ -87,6 +90,9 @@ final class SpecFlags {
         PolicyFlags.UPDATE.apply(flags, spec);
         PolicyFlags.ROLLBACK.apply(flags, spec);
         SpecTable.FIELDS.forEach(flag -> flag.apply(flags, spec));
+        if (flags.has("--shm-size")) {
+            SharedMemory.resize(spec.getTaskBuilder().getContainerBuilder(), flags.bytes("--shm-size"));
+        }
         HealthFlags.apply(flags, spec);
         CapabilityFlags.apply(flags, spec.getTaskBuilder().getContainerBuilder());
         LogFlags.apply(flags, spec.getTaskBuilder());
@@ -166,11 +172,11 @@ final class SpecFlags {
         return complete(spec);
     }
 
-    /** What {@code update} is asked to remove and does not find. */
-    static VainRemovals vainRemovals(Invocation invocation, ServiceSpec current) {
-        VainRemovals vain = new VainRemovals();
+    /** Returns the warnings about {@code update}'s removals. */
+    static RemovalWarnings removalWarnings(Invocation invocation, ServiceSpec current) {
+        RemovalWarnings warnings = new RemovalWarnings();
         ServiceSpec named = KnownNetworks.forUpdate(current, invocation).named(current, invocation.flags());
-        SpecTable.LISTS.forEach(list -> list.noteVainRemovals(invocation.flags(), named, vain));
-        return vain;
+        SpecTable.LISTS.forEach(list -> list.warnOfRemovals(invocation.flags(), named, warnings));
+        return warnings;
     }
 }

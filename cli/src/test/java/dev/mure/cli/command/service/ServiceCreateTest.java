@@ -469,7 +469,7 @@ class ServiceCreateTest extends TestWithManager {
 
             assertThat(run.exitCode()).isEqualTo(ExitCode.TIMED_OUT);
             assertThat(run.err()).isEqualTo(
-                    "service not stable: 1 out of 3 tasks run, without progress for 1ns\nsee 'mure explain id'\n");
+                    "service not stable: 1 out of 3 tasks run, without progress for 1ns\nsee 'mure explain redis'\n");
         }
     }
 }

@@ -15,6 +15,7 @@ import dev.mure.v1.HealthConfig;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.ManagerStatus;
+import dev.mure.v1.Mount;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.RollbackServiceRequest;
@@ -99,6 +100,20 @@ class ServiceUpdateTest extends UpdatedService {
         assertThat(mure(("service update --detach --replicas 7 " + flags + " redis").split(" +")).err())
                 .isEqualTo("mure: " + warning + "\n");
         assertThat(manager.bodies("UpdateService")).hasSize(1);
+    }
+
+    @Test
+    void sizesSharedMemoryByOneTmpfsMount() throws IOException {
+        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+        ServiceSpec sized = update("--shm-size", "256M");
+        Mount.Builder mount = Mount.newBuilder().setType(Mount.Type.TMPFS).setTarget("/dev/shm");
+        mount.getTmpfsOptionsBuilder().setSizeBytes(256 << 20);
+        assertThat(sized.getTask().getContainer().getMountsList()).containsExactly(mount.build());
+
+        mount.getTmpfsOptionsBuilder().setSizeBytes(1 << 30);
+        assertThat(updateOf(sized, "--shm-size", "1GiB").getTask().getContainer().getMountsList())
+                .containsExactly(mount.build());
+        assertThat(updateOf(sized, "--shm-size", "0").getTask().getContainer().getMountsList()).isEmpty();
     }
 
     @Test
@@ -260,6 +275,34 @@ class ServiceUpdateTest extends UpdatedService {
         assertThat(updateOf(current.build(), "--publish-rm", removed, "--force").getTask().getPortsList())
                 .extracting(port -> String.valueOf(port.getTargetPort()))
                 .containsExactlyInAnyOrder(left.split(" "));
+    }
+
+    @Test
+    void saysWhichPortAnAmbiguousNumberCloses() throws IOException {
+        ServiceSpec.Builder current = CURRENT.toBuilder();
+        current.getTaskBuilder().addPorts(port(90, 8080, PortConfig.Protocol.TCP))
+                .addPorts(port(8080, 8082, PortConfig.Protocol.TCP));
+        answer(current.build(), Effect.SPEC_CHANGED);
+
+        assertThat(mure("service", "update", "--detach", "--publish-rm", "8080", "redis").err()).isEqualTo(
+                "mure: --publish-rm 8080 means the container's port and closes 8082:8080/tcp, not 8080:90/tcp:"
+                        + " to close that one, use --publish-rm 8080:90/tcp\n");
+        assertThat(mure("service", "update", "--detach", "--publish-rm", "8082", "redis").err()).isEmpty();
+        assertThat(updateOf(current.build(), "--publish-rm", "8080:90/tcp").getTask().getPortsList())
+                .containsExactly(port(8080, 8082, PortConfig.Protocol.TCP));
+    }
+
+    @Test
+    void saysHowToMoveAPortThatIsPublishedAlready() throws IOException {
+        ServiceSpec.Builder current = CURRENT.toBuilder();
+        current.getTaskBuilder().addPorts(port(80, 8081, PortConfig.Protocol.TCP));
+        answer(current.build(), Effect.SPEC_CHANGED);
+        String moved = "mode=host,published=8081,target=90";
+
+        assertThat(mure("service", "update", "--publish-add", moved, "redis").err())
+                .contains("8081 leads to port 80 already; to move it, add --publish-rm 8081:80/tcp");
+        assertThat(updateOf(current.build(), "--publish-add", moved, "--publish-rm", "8081:80/tcp").getTask()
+                .getPortsList()).containsExactly(port(90, 8081, PortConfig.Protocol.TCP));
     }
 
     /** The tasks' own list stays as it is, so nothing is replaced. */

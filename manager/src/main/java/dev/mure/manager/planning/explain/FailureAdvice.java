@@ -8,6 +8,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellText;
 import dev.mure.node.registry.RegistryName;
 import dev.mure.spec.MountText;
+import dev.mure.spec.SharedMemory;
 import dev.mure.v1.Action;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Service;
@@ -39,10 +40,11 @@ final class FailureAdvice {
         String name = service.getName();
         TaskSpec spec = FilledSpec.of(state, failed);
         String update = "mure service update ";
+        String registry = RegistryName.of(spec.getContainer().getImage());
         return Optional.ofNullable(switch (trouble) {
             case REGISTRY_LOGIN_MISSING,
                     REGISTRY_LOGIN_REFUSED -> new Step("log in where you run this, and send the login along",
-                            RegistryName.loginCommand(RegistryName.of(spec.getContainer().getImage())) + " && " + update
+                            RegistryName.loginCommand(registry) + " && " + update
                                     + "--with-registry-auth " + name);
             case REGISTRY_BUSY ->
                     new Step("wait: it is asked again by itself, and what runs goes on; some give more to those who"
@@ -51,6 +53,16 @@ final class FailureAdvice {
             case REGISTRY_UNREACHABLE ->
                     new Step("wait; if it is there, see on " + nodeName(failed) + " what keeps them apart",
                             "docker pull " + ShellText.quoted(spec.getContainer().getImage()));
+            case REGISTRY_WITHOUT_TLS -> new Step(
+                    "give the registry a certificate, or on every node add \"insecure-registries\": [\"" + registry
+                            + "\"] to /etc/docker/daemon.json and reload the engine",
+                    "systemctl reload docker");
+            case REGISTRY_UNTRUSTED -> new Step(
+                    "on every node, install the certificate of the registry's authority; 'insecure-registries' in"
+                            + " /etc/docker/daemon.json skips the check instead",
+                    "install -D -m 644 FILE " + ShellText.quoted("/etc/docker/certs.d/" + registry + "/ca.crt"));
+            case SHM_FULL -> new Step("its output says that /dev/shm is full: give it more",
+                    update + "--shm-size " + bytes(2 * SharedMemory.size(spec.getContainer())) + ' ' + name);
             case DISK_FULL -> hasEngine(failed)
                     ? new Step("make room on " + nodeName(failed) + ", for example there with",
                             "docker image prune --all")
@@ -128,10 +140,13 @@ final class FailureAdvice {
     private static Step memory(TaskSpec spec, String service) {
         long limit = spec.getResources().getLimits().getMemoryBytes();
         return limit > 0
-                ? new Step("give it more", "mure service update --limit-memory "
-                        + new Shortage(Shortage.Resource.MEMORY, limit, 0).amount(2 * limit) + ' ' + service)
+                ? new Step("give it more", "mure service update --limit-memory " + bytes(2 * limit) + ' ' + service)
                 : new Step("reserve what it needs, so that it goes where there is room",
                         "mure service update --reserve-memory BYTES " + service);
+    }
+
+    private static String bytes(long count) {
+        return new Shortage(Shortage.Resource.MEMORY, count, 0).amount(count);
     }
 
     private static String missingFile(Task failed, String service) {

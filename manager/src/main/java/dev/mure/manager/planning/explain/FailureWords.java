@@ -22,6 +22,8 @@ final class FailureWords {
     private static final List<Rule> RULES = List.of(
             new Rule("^no login for registry ", Trouble.REGISTRY_LOGIN_MISSING),
             new Rule("^registry \\S+ refuses ", Trouble.REGISTRY_LOGIN_REFUSED),
+            new Rule("server gave http response to https client", Trouble.REGISTRY_WITHOUT_TLS),
+            new Rule("x509: certificate signed by unknown authority", Trouble.REGISTRY_UNTRUSTED),
             new Rule("^registry \\S+ is busy", Trouble.REGISTRY_BUSY),
             new Rule("^registry \\S+ (is out of reach|does not answer)", Trouble.REGISTRY_UNREACHABLE),
             new Rule("^task: unhealthy container", Trouble.UNHEALTHY),
@@ -37,6 +39,12 @@ final class FailureWords {
                     Trouble.COMMAND_MISSING),
             new Rule("^no such image", Trouble.IMAGE_MISSING));
 
+    /** The engine reports nothing when /dev/shm fills up, so only the program's output shows it: dd, PostgreSQL, PyTorch, Chromium. */
+    private static final Pattern SHM_FULL = Pattern.compile(
+            "(/dev/shm|shared memory).*no space left|no space left.*/dev/shm|insufficient shared memory"
+                    + "|free space in temporary directory for shared memory",
+            Pattern.CASE_INSENSITIVE);
+
     private FailureWords() {}
 
     static Trouble of(Task failed) {
@@ -48,6 +56,9 @@ final class FailureWords {
         }
         if (failed.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE) {
             return Trouble.IMAGE_MISSING;
+        }
+        if (failed.getStatus().getLastOutputList().stream().anyMatch(SHM_FULL.asPredicate())) {
+            return Trouble.SHM_FULL;
         }
         if (failed.getStatus().getContainer().getExitCode() == KILLED
                 || error.contains("non-zero exit (" + KILLED + ")")) {

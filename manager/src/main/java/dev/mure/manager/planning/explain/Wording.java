@@ -91,7 +91,7 @@ final class Wording {
             case Cause.NodeAway(Task task) -> troubles.of(task);
             case Cause.Failed(Trouble _, Task task, int inARow, long _) -> TaskTrouble.end(task).isEmpty()
                     ? task.getStatus().getError().isEmpty() ? TaskTrouble.FORGOTTEN : task.getStatus().getError()
-                    : TaskTrouble.end(task) + (inARow > 1 ? "; " + TaskTrouble.crashLoop(inARow) : "");
+                    : TaskTrouble.end(task) + repeats(task, inARow);
             case Cause.GivenUp(Task task) -> troubles.of(task);
             case Cause.Slow(Task task) -> doing(task) + " on " + nodeName(task.getNodeId()) + " for " + since(task);
             case Cause.Stopped(Trouble trouble, var _, var rollout) -> trouble == Trouble.ROLLED_BACK
@@ -103,6 +103,16 @@ final class Wording {
             case Cause.Remains(var _, var tasks) -> "removed, and " + tasks.size()
                     + (tasks.size() == 1 ? " task has" : " tasks have") + " not ended yet";
         };
+    }
+
+    /** A rejected task never ran, so nothing crashed. */
+    private static String repeats(Task failed, int inARow) {
+        if (inARow <= 1) {
+            return "";
+        }
+        return failed.getStatus().getState() == TaskState.TASK_STATE_REJECTED
+                ? "; " + inARow + " attempts in a row"
+                : "; " + TaskTrouble.crashLoop(inARow);
     }
 
     private List<String> details(Cause cause) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
+import dev.mure.spec.SharedMemory;
 import dev.mure.v1.ClosedPort;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.FailureKind;
@@ -186,6 +187,27 @@ class PlantedProblemsTest {
                         FailureKind.FAILURE_KIND_NONE, "registry r.example:5000 does not answer"),
                         Trouble.REGISTRY_UNREACHABLE, "web.1", "registry r.example:5000 does not answer", "",
                         "docker pull r.example:5000/web:1"),
+                new Planted("a registry without TLS", crashing(sized(1).update(spec -> {
+                    spec.getContainerBuilder().setImage("r.example:5000/web:1");
+                    return spec;
+                }).scale(1), 3, TaskStatus.newBuilder().setState(TaskState.TASK_STATE_REJECTED)
+                        .setError("Get \"https://r.example:5000/v2/\": http: server gave HTTP response to HTTPS client")),
+                        Trouble.REGISTRY_WITHOUT_TLS, "web.1", "to HTTPS client; 3 attempts in a row", "",
+                        "systemctl reload docker"),
+                new Planted("a registry with a private authority", failing(TaskState.TASK_STATE_REJECTED,
+                        FailureKind.FAILURE_KIND_INFRASTRUCTURE,
+                        "Get \"https://r.example:5000/v2/\": x509: certificate signed by unknown authority"),
+                        Trouble.REGISTRY_UNTRUSTED, "web.1", "unknown authority", "",
+                        "install -D -m 644 FILE /etc/docker/certs.d/r.example:5000/ca.crt"),
+                new Planted("/dev/shm is full", crashing(sized(1).scale(1), 1,
+                        exited().addLastOutput("dd: error writing '/dev/shm/x': No space left on device")),
+                        Trouble.SHM_FULL, "web.1", "non-zero exit (1)", "", RUN + "--shm-size 128MiB web"),
+                new Planted("a larger /dev/shm is full", crashing(sized(1).update(spec -> {
+                    SharedMemory.resize(spec.getContainerBuilder(), GIB);
+                    return spec;
+                }).scale(1), 1, exited().addLastOutput("ERROR:  could not resize shared memory segment"
+                        + " \"/PostgreSQL.1\" to 4096 bytes: No space left on device")),
+                        Trouble.SHM_FULL, "web.1", "non-zero exit (1)", "", RUN + "--shm-size 2GiB web"),
                 new Planted("command not found in the image", failing(TaskState.TASK_STATE_FAILED,
                         FailureKind.FAILURE_KIND_APPLICATION,
                         "starting container failed: exec: \"serve\": executable file not found in $PATH"),
@@ -434,21 +456,33 @@ class PlantedProblemsTest {
     }
 
     private static Scenario fail(Scenario web, Task task, TaskState end, FailureKind kind, String error) {
+        return fail(web, task,
+                TaskStatus.newBuilder().setState(end).setFailure(kind).setError(error).addLastOutput("last words"));
+    }
+
+    private static Scenario fail(Scenario web, Task task, TaskStatus.Builder status) {
         return web.commit(Mutation.newBuilder()
                 .setObserveTask(ObserveTask.newBuilder()
                         .setTaskId(task.getId())
                         .setNodeId(task.getNodeId())
                         .setSessionId(web.state().node(task.getNodeId()).orElseThrow().getSession().getId())
-                        .setStatus(TaskStatus.newBuilder().setState(end).setFailure(kind).setError(error)
-                                .addLastOutput("last words"))));
+                        .setStatus(status)));
+    }
+
+    private static TaskStatus.Builder exited() {
+        return TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED)
+                .setFailure(FailureKind.FAILURE_KIND_APPLICATION).setError("task: non-zero exit (1)");
     }
 
     /** Its task fails so often, each time when it has just been started again. */
     private static Scenario crashing(Scenario web, int times) {
+        return crashing(web, times, exited().addLastOutput("last words"));
+    }
+
+    private static Scenario crashing(Scenario web, int times, TaskStatus.Builder status) {
         for (int i = 0; i < times; i++) {
             web.pass(i == 0 ? 0 : 60_000);
-            fail(web, web.newest(1), TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
-                    "task: non-zero exit (1)");
+            fail(web, web.newest(1), status);
         }
         return web.pass(1_000);
     }

@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Removals that match nothing. They are no errors, since scripts repeat such lines; but who mistyped a name has to learn of it, and of what
- * there is.
+ * Warnings about {@code --…-rm} flags that match nothing, or that could mean something else. They are not errors, since scripts repeat such
+ * commands, but a user who mistyped a name has to learn of it.
  */
-public final class VainRemovals {
+public final class RemovalWarnings {
     private final List<String> lines = new ArrayList<>();
 
     /** Notes what a flag removes of which there is nothing. */
@@ -23,6 +23,11 @@ public final class VainRemovals {
     public void add(String flag, String name, List<String> there) {
         lines.add(flag + " " + name + " removes nothing: "
                 + (there.isEmpty() ? "there is none" : "there is only " + String.join(", ", there)));
+    }
+
+    /** Notes which of several meanings a removal took. */
+    public void addAmbiguous(String flag, String name, String outcome) {
+        lines.add(flag + " " + name + " " + outcome);
     }
 
     /** Warns of all. */

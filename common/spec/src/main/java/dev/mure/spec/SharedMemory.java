@@ -1,0 +1,47 @@
+package dev.mure.spec;
+
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ContainerSpecOrBuilder;
+import dev.mure.v1.Mount;
+import java.util.List;
+
+/** The size of a container's /dev/shm. A spec states it as a tmpfs mount, which is also the only way in Docker's API of services. */
+public final class SharedMemory {
+
+    private static final String PATH = "/dev/shm";
+    private static final long ENGINE_DEFAULT_BYTES = 64L << 20;
+
+    private SharedMemory() {}
+
+    /** Returns the size in bytes that the spec asks for, or else the engine's default. */
+    public static long size(ContainerSpecOrBuilder container) {
+        return container.getMountsList().stream()
+                .filter(SharedMemory::isMount)
+                .mapToLong(mount -> mount.getTmpfsOptions().getSizeBytes())
+                .filter(bytes -> bytes > 0)
+                .findFirst()
+                .orElse(ENGINE_DEFAULT_BYTES);
+    }
+
+    /** Sets the size, and keeps the other options of an existing tmpfs. 0 restores the engine's default. */
+    public static void resize(ContainerSpec.Builder container, long bytes) {
+        List<Mount> mounts = container.getMountsList();
+        int at = 0;
+        while (at < mounts.size() && !isMount(mounts.get(at))) {
+            at++;
+        }
+        if (bytes > 0) {
+            Mount.Builder mount = at < mounts.size()
+                    ? container.getMountsBuilder(at)
+                    : container.addMountsBuilder().setType(Mount.Type.TMPFS).setTarget(PATH);
+            mount.getTmpfsOptionsBuilder().setSizeBytes(bytes);
+        } else if (at < mounts.size()) {
+            container.removeMounts(at);
+        }
+    }
+
+    private static boolean isMount(Mount mount) {
+        return mount.getType() == Mount.Type.TMPFS
+                && (mount.getTarget().equals(PATH) || mount.getTarget().equals(PATH + '/'));
+    }
+}

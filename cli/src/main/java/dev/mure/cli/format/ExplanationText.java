@@ -96,6 +96,7 @@ public final class ExplanationText {
         return switch (explanation.getSubject()) {
             case NODE -> "node " + explanation.getName();
             case SERVICE -> "service " + explanation.getName();
+            case STACK -> "stack " + explanation.getName();
             case CLUSTER, TASK, UNRECOGNIZED -> names(explanation);
         };
     }

@@ -22,7 +22,7 @@ public final class Explain implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] [SERVICE|TASK|NODE...]",
+        return FlagSpecs.command("[OPTIONS] [SERVICE|STACK|TASK|NODE...]",
                 "Say why something does not run, and what to do next.", "",
                 "Without an argument: everything in the cluster that is not as wanted. A task is named by its id or as web.2.")
                 .value("--format", "FORMAT", "'json' or a template such as '{{.Name}} {{.Cause}}'.")

@@ -1,34 +1,37 @@
 package dev.mure.manager.doors.control;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds the service, node or task that a user means by a word: by id or name, else by the beginning of an id. */
-final class SubjectLookup {
+/** Finds the service, node, stack or task that a user means by a word: by id or name, else by the beginning of an id. */
+public final class SubjectLookup {
 
     /** Something that can be explained. */
-    interface Subject {
+    public interface Subject {
         List<Explanation> explain(Explanations explanations);
     }
 
     private SubjectLookup() {}
 
     /**
-     * Of several kinds with that name the service is meant, then the node.
+     * Of several kinds with that name the service is meant, then the node, then the stack.
      *
      * @throws Refusal if there is nothing, or more than one thing
      */
-    static Subject find(ClusterState state, String reference) throws Refusal {
-        RequestChecks.require(!reference.isEmpty(), "say what to explain: a service, a node or a task, by name or id");
+    public static Subject find(ClusterState state, String reference) throws Refusal {
+        RequestChecks.require(!reference.isEmpty(), "say what to explain: a service, stack, node or task");
         Optional<Service> service = state.service(reference)
                 .or(() -> state.serviceByName(reference))
                 .or(() -> beingRemoved(state, reference));
@@ -39,6 +42,15 @@ final class SubjectLookup {
                 .anyMatch(node -> node.getId().equals(reference) || node.getName().equals(reference))) {
             Node node = Lookup.node(state, reference);
             return explanations -> explanations.of(node);
+        }
+        Optional<NamedObject> stack = state.objectNamed(NamedObject.KindCase.STACK, reference);
+        String stackName = stack.map(NamedObject::getName).orElse(reference);
+        List<Service> members = state.services().stream()
+                .filter(member -> StackLabel.names(member.getLabelsList(), stackName))
+                .sorted(Comparator.comparing(Service::getName))
+                .toList();
+        if (stack.isPresent() || !members.isEmpty()) {
+            return explanations -> explanations.ofStack(stack, members);
         }
         Optional<Task> task = state.task(reference).or(() -> TaskLookup.bySlot(state, reference));
         return task.isPresent() ? explanations -> explanations.of(task.get()) : byPrefix(state, reference);
@@ -62,7 +74,7 @@ final class SubjectLookup {
                 .toList();
         return switch (found.size()) {
             case 0 -> throw new Refusal(Refusal.Kind.NOT_FOUND,
-                    "no such service, node or task: " + Lookup.plain(reference));
+                    "no such service, stack, node or task: " + Lookup.plain(reference));
             case 1 -> found.getFirst();
             default -> throw new Refusal(Refusal.Kind.INVALID, Lookup.plain(reference) + " is ambiguous ("
                     + found.size() + " matches found): use a name or a longer part of the id");

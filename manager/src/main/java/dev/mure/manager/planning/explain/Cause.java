@@ -6,6 +6,7 @@ import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
+import dev.mure.v1.StackRollout;
 import dev.mure.v1.Task;
 import java.time.Instant;
 import java.util.List;
@@ -151,6 +152,9 @@ sealed interface Cause {
 
     /** A rollout does not go on by itself, or went back. */
     record Stopped(Trouble trouble, Service service, Rollout rollout) implements Cause {}
+
+    /** The latest deployment of a stack is in progress, or has failed. */
+    record Deployment(Trouble trouble, String stack, StackRollout rollout) implements Cause {}
 
     /** A published port does not answer on some nodes. */
     record ClosedPort(Service service, ClosedPorts.Closed port) implements Cause {

@@ -7,6 +7,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -62,6 +63,17 @@ public final class Explanations {
 
     public List<Explanation> of(Service service) {
         return worded(find(service));
+    }
+
+    /**
+     * Explains a stack: its latest deployment, then its services.
+     *
+     * @param stack empty if only Docker's client deployed it
+     */
+    public List<Explanation> ofStack(Optional<NamedObject> stack, List<Service> members) {
+        Stream<Finding> deployment = stack.stream().flatMap(one -> DeploymentCauses.of(one).stream()
+                .map(cause -> new Finding(Subject.STACK, one.getId(), one.getName(), cause)));
+        return worded(Stream.concat(deployment, members.stream().flatMap(member -> find(member).stream())).toList());
     }
 
     /** Of nothing but the node. */

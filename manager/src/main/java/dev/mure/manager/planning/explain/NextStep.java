@@ -114,6 +114,7 @@ final class NextStep {
             case Cause.Slow(Task task) -> new Step("wait; the agent's log on " + nodeName(state, task) + " says what it does",
                     "journalctl -u mure-agent");
             case Cause.Stopped stopped -> goOn(stopped);
+            case Cause.Deployment deployment -> DeploymentCauses.nextStep(deployment);
             case Cause.ClosedPort(Service service, ClosedPorts.Closed closed) -> ports.forClosed(service, closed);
             case Cause.Nowhere(Trouble trouble, Service service, String _) -> switch (trouble) {
                 case NO_NODES -> new Step("add a node", ADD_NODE);

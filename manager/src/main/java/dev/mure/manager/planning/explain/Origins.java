@@ -52,6 +52,8 @@ final class Origins {
             case Cause.Slow(Task task) -> Optional.of(task.getStatus().getAt());
             case Cause.Stopped(var _, var _, Rollout rollout) -> RolloutStates.pausedAt(rollout)
                     .or(() -> Optional.of(rollout).filter(Rollout::hasCompletedAt).map(Rollout::getCompletedAt));
+            case Cause.Deployment(var _, var _, var rollout) ->
+                    Optional.of(rollout.hasEndedAt() ? rollout.getEndedAt() : rollout.getStartedAt());
             case Cause.Remains(var service, var _) -> Optional.of(service.getMeta().getUpdatedAt());
             case Cause.RootOutOfTime _,Cause.Detour _,Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.Nowhere _ ->
                     Optional.empty();

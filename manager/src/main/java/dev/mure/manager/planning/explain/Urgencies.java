@@ -24,6 +24,11 @@ final class Urgencies {
                 case UPDATE_FAILED, UPDATE_STUCK -> Urgency.URGENCY_BROKEN;
                 default -> RolloutStates.underWay(rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS;
             };
+            case Cause.Deployment(Trouble trouble, var _, var _) -> switch (trouble) {
+                case DEPLOYMENT_ROLLBACK_FAILED -> Urgency.URGENCY_BROKEN;
+                case DEPLOYMENT_ROLLED_BACK -> Urgency.URGENCY_WAITS;
+                default -> Urgency.URGENCY_NOTE;
+            };
             case Cause.Remains _ -> Urgency.URGENCY_WAITS;
             case Cause.AvoidedNode _,Cause.Slow _ -> Urgency.URGENCY_NOTE;
             case Cause.Leaderless _,Cause.RootOutOfTime _,Cause.SilentManager _,Cause.Detour _ ->

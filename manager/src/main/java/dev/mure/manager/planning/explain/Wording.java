@@ -98,6 +98,7 @@ final class Wording {
                     ? "rolled back to revision " + rollout.getToRevision() + ": revision " + rollout.getFromRevision()
                             + " failed: " + rollout.getFailure().getError()
                     : new PauseWords(state, nowMillis).why(rollout);
+            case Cause.Deployment deployment -> DeploymentCauses.summary(deployment);
             case Cause.ClosedPort(var _, var port) -> port.words();
             case Cause.Nowhere(Trouble _, var _, String why) -> "no task: " + why;
             case Cause.Remains(var _, var tasks) -> "removed, and " + tasks.size()
@@ -142,6 +143,7 @@ final class Wording {
             case Cause.Stopped(Trouble _, var _, var rollout) ->
                     rollout.hasFailure() && !rollout.getFailure().getNodeName()
                             .isEmpty() ? List.of("failed on " + rollout.getFailure().getNodeName()) : List.of();
+            case Cause.Deployment deployment -> DeploymentCauses.details(deployment);
             case Cause.Remains(var _, var tasks) -> tasks.stream().map(this::remaining).toList();
         };
     }
@@ -155,6 +157,7 @@ final class Wording {
             case Cause.Failed(Trouble _, Task task, int _, long _) -> task.getStatus().getLastOutputList();
             case Cause.GivenUp(Task task) -> task.getStatus().getLastOutputList();
             case Cause.AvoidedNode(Node _, var _, Task task) -> task.getStatus().getLastOutputList();
+            case Cause.Deployment deployment -> lastOutput(deployment.rollout().getFailure());
             case Cause.Stopped(Trouble trouble, var _, var rollout) -> switch (trouble) {
                 case UPDATE_FAILED, UPDATE_STUCK, ROLLED_BACK -> lastOutput(rollout.getFailure());
                 default -> List.of();

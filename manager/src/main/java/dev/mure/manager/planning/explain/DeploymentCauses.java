@@ -1,0 +1,62 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.planning.explain.NextStep.Step;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import java.util.List;
+import java.util.Optional;
+
+/** Explains a stack's latest deployment as a whole. Its services have causes of their own. */
+final class DeploymentCauses {
+
+    private DeploymentCauses() {}
+
+    /** Returns nothing for a deployment that completed, or that a user rolled back. */
+    static Optional<Cause> of(NamedObject stack) {
+        StackRollout rollout = stack.getStack().getRollout();
+        Optional<Trouble> trouble = switch (rollout.getState()) {
+            case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> Optional.of(Trouble.DEPLOYMENT_RUNNING);
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> Optional.of(Trouble.DEPLOYMENT_ROLLBACK_FAILED);
+            case ROLLOUT_STATE_ROLLBACK_COMPLETED ->
+                    Optional.of(Trouble.DEPLOYMENT_ROLLED_BACK).filter(_ -> !rollout.getFailedService().isEmpty());
+            default -> Optional.empty();
+        };
+        return trouble.filter(_ -> !stack.getStack().getRemoved())
+                .map(found -> new Cause.Deployment(found, stack.getName(), rollout));
+    }
+
+    static String summary(Cause.Deployment deployment) {
+        StackRollout rollout = deployment.rollout();
+        String state = switch (rollout.getState()) {
+            case ROLLOUT_STATE_UPDATING -> "is being deployed";
+            case ROLLOUT_STATE_ROLLBACK_STARTED -> "is being rolled back";
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> "could not be rolled back completely";
+            default -> "was rolled back";
+        };
+        return state + (rollout.getMessage().isEmpty() ? "" : ": " + rollout.getMessage());
+    }
+
+    /** Returns a line for each service that is not done. */
+    static List<String> details(Cause.Deployment deployment) {
+        return deployment.rollout().getStepsList().stream()
+                .filter(step -> step.getProgress() != StackStep.Progress.DONE)
+                .map(step -> step.getServiceName() + ": " + switch (step.getProgress()) {
+                    case WAITING -> "waiting";
+                    case FAILED -> "not rolled back";
+                    default -> "in progress";
+                })
+                .toList();
+    }
+
+    static Step nextStep(Cause.Deployment deployment) {
+        String stack = deployment.stack();
+        return switch (deployment.trouble()) {
+            case DEPLOYMENT_ROLLED_BACK -> new Step("fix " + deployment.rollout().getFailedService()
+                    + ", then deploy again", "mure stack deploy -c FILE " + stack);
+            case DEPLOYMENT_ROLLBACK_FAILED ->
+                    new Step("fix what blocks the rollback, then retry it", "mure stack rollback " + stack);
+            default -> new Step("wait; this shows the progress", "mure stack services " + stack);
+        };
+    }
+}

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Says how many tasks of each slot are kept. */
-record SetTaskHistoryLimit(int limit) implements Decision<SetTaskHistoryLimitResponse> {
+public record SetTaskHistoryLimit(int limit) implements Decision<SetTaskHistoryLimitResponse> {
 
     /** Every manager has all tasks in memory, and a service that crashes adds to them for ever. */
     private static final int MOST = 1_000;

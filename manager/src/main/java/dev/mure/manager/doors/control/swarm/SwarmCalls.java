@@ -35,8 +35,7 @@ public final class SwarmCalls implements ControlMethods.Subject {
     @Override
     public void addTo(ControlMethods methods) {
         methods.read(ControlGrpc.getGetClusterMethod(), (request, state) -> GetClusterResponse.newBuilder()
-                .setCluster(
-                        state.cluster().orElse(Cluster.getDefaultInstance()).toBuilder().clearTrust().clearEncryption())
+                .setCluster(shown(state.cluster().orElse(Cluster.getDefaultInstance()), request.getForDocker()))
                 .setLeaderId(leadership.leaderId().orElse(""))
                 .setAutolock(state.cluster().filter(cluster -> !cluster.getEncryption().getUnlockKey().isEmpty())
                         .isPresent())
@@ -52,5 +51,10 @@ public final class SwarmCalls implements ControlMethods.Subject {
         });
         methods.add(ControlGrpc.getBackUpClusterMethod(), ServerCalls.asyncServerStreamingCall(
                 (request, out) -> backups.open((ServerCallStreamObserver<BackUpClusterResponse>) out)));
+    }
+
+    private static Cluster.Builder shown(Cluster cluster, boolean forDocker) {
+        Cluster.Builder shown = cluster.toBuilder().clearTrust().clearEncryption();
+        return forDocker ? shown : shown.clearSentSettings();
     }
 }

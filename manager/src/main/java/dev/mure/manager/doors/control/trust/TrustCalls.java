@@ -52,6 +52,8 @@ public final class TrustCalls implements ControlMethods.Subject {
         methods.write(ControlGrpc.getRotateRootMethod(), roots::rotate);
         methods.write(ControlGrpc.getSetCertificateLifetimeMethod(),
                 request -> new SetCertificateLifetime(request.getLifetime()));
+        methods.write(ControlGrpc.getUpdateSwarmMethod(),
+                request -> new UpdateSwarm(request.getSwarmUpdate(), tokens, keys));
         methods.write(ControlGrpc.getSetAutolockMethod(), request -> keys.setAutolock(request.getEnabled()));
         methods.read(ControlGrpc.getGetUnlockKeyMethod(), (request, state) -> keys.unlockKey(state));
         methods.write(ControlGrpc.getRotateUnlockKeyMethod(), request -> keys.rotateUnlockKey());

@@ -2,6 +2,7 @@ package dev.mure.agent.runtime;
 
 import dev.mure.agent.files.TaskFile;
 import dev.mure.node.registry.StoredLogin;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.PortConfig;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -77,6 +78,21 @@ public interface ContainerRuntime extends AutoCloseable {
      */
     Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
             throws RuntimeFailure, InterruptedException;
+
+    /**
+     * The platforms and volumes of an image, without pulling it: from its registry if it is named with a digest, else from this machine.
+     * Empty if the machine does not have it, or if the runtime's images declare nothing of the kind.
+     */
+    default Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration limit)
+            throws RuntimeFailure, InterruptedException {
+        return Optional.empty();
+    }
+
+    /** The same for the image that a container was created from. */
+    default Optional<ImageDetails> describeImageOf(ContainerRef container, Duration limit)
+            throws RuntimeFailure, InterruptedException {
+        return Optional.empty();
+    }
 
     /**
      * Starts a container that was seen {@code Created}. One that runs already is left as it is. Answers with what it is then:

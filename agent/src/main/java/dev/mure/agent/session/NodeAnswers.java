@@ -7,7 +7,9 @@ import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.HeldTasks;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.DescribeImage;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.ImageFound;
 import dev.mure.v1.LookUpImage;
 import dev.mure.v1.StreamOpened;
@@ -36,6 +38,10 @@ public final class NodeAnswers {
         try {
             return switch (question.getKindCase()) {
                 case LOOK_UP_IMAGE -> answer.setImageFound(lookUp(question.getLookUpImage(), limit)).build();
+                case DESCRIBE_IMAGE -> {
+                    describe(question.getDescribeImage(), limit).ifPresent(answer::setImageDetails);
+                    yield answer.build();
+                }
                 case OPEN_STREAM -> {
                     streams.open(question.getOpenStream());
                     yield answer.setStreamOpened(StreamOpened.getDefaultInstance()).build();
@@ -50,6 +56,12 @@ public final class NodeAnswers {
                             : FailureKind.FAILURE_KIND_INFRASTRUCTURE)
                     .build();
         }
+    }
+
+    private Optional<ImageDetails> describe(DescribeImage wanted, Duration limit)
+            throws RuntimeFailure, InterruptedException {
+        return runtime.describeImage(wanted.getImage(),
+                wanted.hasLogin() ? Optional.of(RegistryLogins.of(wanted.getLogin())) : Optional.empty(), limit);
     }
 
     private ImageFound lookUp(LookUpImage wanted, Duration limit) throws RuntimeFailure, InterruptedException {

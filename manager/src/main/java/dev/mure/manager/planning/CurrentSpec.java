@@ -98,7 +98,8 @@ public final class CurrentSpec {
 
     /** What tasks are spread over, and how many a node may have, is a matter of all of them: they are placed anew as with Docker. */
     private static TaskSpec anywhere(TaskSpec spec) {
-        Placement shared = spec.getPlacement().toBuilder().clearConstraints().clearVolumesElsewhere().build();
+        Placement shared = spec.getPlacement().toBuilder().clearConstraints().clearPlatforms().clearVolumesElsewhere()
+                .build();
         return spec.toBuilder().setPlacement(shared).build();
     }
 

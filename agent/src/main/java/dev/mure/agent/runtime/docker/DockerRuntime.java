@@ -29,6 +29,7 @@ import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.agent.runtime.docker.images.DockerImages;
 import dev.mure.agent.runtime.docker.images.ImageDigests;
+import dev.mure.agent.runtime.docker.images.ImageInspector;
 import dev.mure.agent.runtime.docker.images.PulledImages;
 import dev.mure.agent.runtime.docker.images.RegistryAccess;
 import dev.mure.agent.runtime.docker.images.SharedPulls;
@@ -36,6 +37,7 @@ import dev.mure.node.OwnLinks;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.PortConfig;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -85,6 +87,7 @@ public final class DockerRuntime implements ContainerRuntime {
     private final DockerLogins logins;
     private final PulledImages pulled;
     private final ImageDigests digests;
+    private final ImageInspector inspector;
     private final EngineContainers containers;
     private final ContainerEvents events;
     private final HealthWatch health;
@@ -142,6 +145,7 @@ public final class DockerRuntime implements ContainerRuntime {
         this.engine = new EngineConnection(address);
         this.logins = logins;
         this.digests = new ImageDigests(engine);
+        this.inspector = new ImageInspector(engine, digests);
         this.containers = new EngineContainers(engine, logins, pulled, digests, files, patience);
         this.events = new ContainerEvents(engine);
         this.health = new HealthWatch(engine, events,
@@ -260,6 +264,18 @@ public final class DockerRuntime implements ContainerRuntime {
     public Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
             throws RuntimeFailure, InterruptedException {
         return digests.lookUp(RegistryAccess.to(ImageName.parse(image), login, logins), limit);
+    }
+
+    @Override
+    public Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration limit)
+            throws RuntimeFailure, InterruptedException {
+        return inspector.describe(RegistryAccess.to(ImageName.parse(image), login, logins), limit);
+    }
+
+    @Override
+    public Optional<ImageDetails> describeImageOf(ContainerRef container, Duration limit)
+            throws RuntimeFailure, InterruptedException {
+        return inspector.ofContainer(container.id(), limit);
     }
 
     @Override

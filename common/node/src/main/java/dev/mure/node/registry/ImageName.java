@@ -64,10 +64,15 @@ public record ImageName(String name, Optional<String> tag, Optional<String> dige
         return some.equals(other) || parse(some).full().equals(parse(other).full());
     }
 
-    private String repository() {
+    /** The repository within its registry: {@code library/web} for {@code web}. */
+    public String path() {
         int slash = name.indexOf('/');
         String path = slash > 0 && RegistryName.isHost(name.substring(0, slash)) ? name.substring(slash + 1) : name;
         boolean official = registry().equals(RegistryName.HUB) && path.indexOf('/') < 0;
-        return registry() + '/' + (official ? "library/" : "") + path;
+        return (official ? "library/" : "") + path;
+    }
+
+    private String repository() {
+        return registry() + '/' + path();
     }
 }

@@ -4,8 +4,6 @@ import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Info;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
 import dev.mure.agent.runtime.BoundedCall;
 import dev.mure.agent.runtime.RuntimeFailure;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
@@ -13,9 +11,8 @@ import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.node.registry.ImageName;
+import dev.mure.v1.ImagePlatform;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -34,6 +31,7 @@ public final class ImageDigests {
     private static final ApiVersion BEYOND_MIRRORS = new ApiVersion(1, 44);
 
     private final EngineConnection engine;
+    private final DigestCache<List<ImagePlatform>> platforms = new DigestCache<>();
 
     public ImageDigests(EngineConnection engine) {
         this.engine = engine;
@@ -109,6 +107,18 @@ public final class ImageDigests {
         }
     }
 
+    /** The platforms of an image with a digest, as its registry lists them. Engines list none for a single OCI manifest. */
+    List<ImagePlatform> platforms(RegistryAccess access, Duration limit) throws RuntimeFailure, InterruptedException {
+        if (platforms.get(access.image()).isEmpty()) {
+            try {
+                String _ = ask(access, access.image(), limit);
+            } catch (Refused e) {
+                throw access.failure(e.reason());
+            }
+        }
+        return platforms.get(access.image()).orElse(List.of());
+    }
+
     /** Whether a pull may find what this engine says is not there. */
     private boolean asksMirrorsOnly(RegistryAccess access) throws RuntimeFailure, InterruptedException {
         try {
@@ -160,7 +170,7 @@ public final class ImageDigests {
                         "/distribution/" + image.name() + (image.digest().isPresent() ? "@" : ":") + image.version()
                                 + "/json",
                         access.headers(),
-                        response -> digest(new InputStreamReader(response.getBody(), StandardCharsets.UTF_8)))),
+                        response -> digest(image, ImageJson.parse(response.getBody().readAllBytes())))),
                         Optional.empty());
             } catch (Refused e) {
                 return new Answer(Optional.empty(), Optional.of(e));
@@ -172,16 +182,12 @@ public final class ImageDigests {
         return answer.digest().orElseThrow();
     }
 
-    private static String digest(InputStreamReader answer) throws IOException {
-        try {
-            if (JsonParser.parseReader(answer) instanceof JsonObject found
-                    && found.get("Descriptor") instanceof JsonObject descriptor
-                    && descriptor.get("digest") != null) {
-                return descriptor.get("digest").getAsString();
-            }
-        } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
-            throw new IOException("the engine's answer is not JSON: " + e.getMessage(), e);
+    private String digest(ImageName image, JsonObject answer) throws IOException {
+        String digest = ImageJson.text(ImageJson.object(answer, "Descriptor"), "digest");
+        if (digest.isEmpty()) {
+            throw new IOException("the engine tells no digest");
         }
-        throw new IOException("the engine tells no digest");
+        platforms.put(image.pinnedTo(digest), ImageJson.platforms(ImageJson.objects(answer, "Platforms")));
+        return digest;
     }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +31,7 @@ public final class ImagePuller {
     private static final Logger log = LoggerFactory.getLogger(ImagePuller.class);
 
     private static final int MAX_PULLS = 3;
+    private static final Pattern OTHER_PLATFORMS = Pattern.compile("no matching manifest|no match for platform");
     /** Engines take half a minute to give up a registry of which nothing is heard. */
     private static final Duration SILENCE = Duration.ofSeconds(3);
     private static final Duration LOOK = Duration.ofSeconds(1);
@@ -38,9 +40,15 @@ public final class ImagePuller {
 
     private final EngineConnection engine;
     private final Duration progressLimit;
+    private final Emulators emulators;
     private final Semaphore slots = new Semaphore(MAX_PULLS, true);
 
     public ImagePuller(EngineConnection engine, Duration progressLimit) {
+        this(engine, progressLimit, Emulators.OF_KERNEL);
+    }
+
+    public ImagePuller(EngineConnection engine, Duration progressLimit, Emulators emulators) {
+        this.emulators = emulators;
         this.engine = engine;
         this.progressLimit = progressLimit;
     }
@@ -61,7 +69,10 @@ public final class ImagePuller {
         slots.acquire();
         try {
             log.info("Pulling {}", image.reference());
-            Optional<String> error = pullWhileItProgresses(access, silence);
+            Optional<String> error = pullWhileItProgresses(access, "", silence);
+            if (isForOtherPlatforms(error)) {
+                error = pullEmulated(access, error, silence);
+            }
             if (error.isPresent()) {
                 throw access.failure(error.get());
             }
@@ -71,14 +82,32 @@ public final class ImagePuller {
         }
     }
 
-    private Optional<String> pullWhileItProgresses(RegistryAccess access, Consumer<String> silence)
+    private static boolean isForOtherPlatforms(Optional<String> error) {
+        return error.filter(text -> OTHER_PLATFORMS.matcher(text).find()).isPresent();
+    }
+
+    /** From an index the engine takes a foreign image only when it is told which. */
+    private Optional<String> pullEmulated(RegistryAccess access, Optional<String> nativeError, Consumer<String> silence)
+            throws RuntimeFailure, InterruptedException {
+        // In reverse order, 64-bit architectures come before their 32-bit predecessors.
+        for (String architecture : emulators.architectures().reversed()) {
+            Optional<String> error = pullWhileItProgresses(access, "linux/" + architecture, silence);
+            if (!isForOtherPlatforms(error)) {
+                return error;
+            }
+        }
+        return nativeError;
+    }
+
+    /** @param platform empty for the engine's own */
+    private Optional<String> pullWhileItProgresses(RegistryAccess access, String platform, Consumer<String> silence)
             throws RuntimeFailure, InterruptedException {
         ImageName image = access.image();
         long began = System.nanoTime();
         boolean heard = false;
         boolean silent = false;
         AtomicLong lastProgress = new AtomicLong(began);
-        FutureTask<Optional<String>> pull = new FutureTask<>(() -> request(access, lastProgress));
+        FutureTask<Optional<String>> pull = new FutureTask<>(() -> request(access, platform, lastProgress));
         Thread thread = Thread.ofVirtual().name("pull-" + image.reference()).start(pull);
         try {
             while (true) {
@@ -112,11 +141,11 @@ public final class ImagePuller {
     }
 
     /** The error that the engine reported, if any. */
-    private Optional<String> request(RegistryAccess access, AtomicLong lastProgress)
+    private Optional<String> request(RegistryAccess access, String platform, AtomicLong lastProgress)
             throws RuntimeFailure, InterruptedException {
         try {
             return engine.stream("pull " + access.image().reference(), DockerHttpClient.Request.Method.POST,
-                    path(access.image()), access.headers(), response -> {
+                    path(access.image(), platform), access.headers(), response -> {
                         try (Reader reader = new InputStreamReader(response.getBody(), StandardCharsets.UTF_8)) {
                             return lastError(reader, lastProgress);
                         }
@@ -151,8 +180,9 @@ public final class ImagePuller {
         return error;
     }
 
-    private static String path(ImageName image) {
+    private static String path(ImageName image, String platform) {
         return "/images/create?fromImage=" + URLEncoder.encode(image.name(), StandardCharsets.UTF_8) + "&tag="
-                + URLEncoder.encode(image.version(), StandardCharsets.UTF_8);
+                + URLEncoder.encode(image.version(), StandardCharsets.UTF_8)
+                + (platform.isEmpty() ? "" : "&platform=" + URLEncoder.encode(platform, StandardCharsets.UTF_8));
     }
 }

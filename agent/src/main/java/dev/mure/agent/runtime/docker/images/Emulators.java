@@ -1,0 +1,80 @@
+package dev.mure.agent.runtime.docker.images;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Reads the foreign architectures that containers can run from the kernel's binfmt_misc handlers. */
+public record Emulators(Path directory) {
+
+    public static final Emulators OF_KERNEL = new Emulators(Path.of("/proc/sys/fs/binfmt_misc"));
+
+    private static final String ENABLED = "enabled";
+    /** An ELF header from its magic number up to and including {@code e_machine}. */
+    private static final String ELF_HEADER = "7f454c46[0-9a-f]{32}";
+    private static final int HEADER_DIGITS = 40;
+
+    /** The architectures as images name them, sorted; none if binfmt_misc is not mounted or is switched off. */
+    public List<String> architectures() {
+        if (!lines(directory.resolve("status")).contains(ENABLED)) {
+            return List.of();
+        }
+        try (Stream<Path> handlers = Files.list(directory)) {
+            return handlers.flatMap(handler -> architecture(lines(handler)).stream()).distinct().sorted().toList();
+        } catch (IOException | UncheckedIOException e) {
+            return List.of();
+        }
+    }
+
+    /** Without the flag F the kernel looks for the emulator inside the container, where it is not. */
+    private static Optional<String> architecture(List<String> handler) {
+        String magic = value(handler, "magic ");
+        String header = magic.substring(0, Math.min(magic.length(), HEADER_DIGITS));
+        return handler.contains(ENABLED) && value(handler, "flags:").contains("F")
+                && value(handler, "offset ").equals("0") && header.matches(ELF_HEADER)
+                        ? ofHeader(HexFormat.of().parseHex(header))
+                        : Optional.empty();
+    }
+
+    private static Optional<String> ofHeader(byte[] header) {
+        boolean wide = header[4] == 2;
+        boolean littleEndian = header[5] == 1;
+        int machine = Byte.toUnsignedInt(header[littleEndian ? 19 : 18]) << Byte.SIZE
+                | Byte.toUnsignedInt(header[littleEndian ? 18 : 19]);
+        return Optional.ofNullable(switch (machine) {
+            case 3 -> "386";
+            case 8 -> (wide ? "mips64" : "mips") + (littleEndian ? "le" : "");
+            case 21 -> littleEndian ? "ppc64le" : "ppc64";
+            case 22 -> wide ? "s390x" : null;
+            case 40 -> littleEndian ? "arm" : null;
+            case 62 -> "amd64";
+            case 183 -> littleEndian ? "arm64" : null;
+            case 243 -> wide ? "riscv64" : null;
+            case 258 -> "loong64";
+            default -> null;
+        });
+    }
+
+    private static String value(List<String> handler, String key) {
+        return handler.stream()
+                .filter(line -> line.startsWith(key))
+                .map(line -> line.substring(key.length()).strip())
+                .findFirst()
+                .orElse("");
+    }
+
+    /** The file {@code register} can't be read, and a handler may be removed at any time. */
+    private static List<String> lines(Path file) {
+        try {
+            return Files.readAllLines(file, StandardCharsets.ISO_8859_1);
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package dev.mure.agent.runtime.docker.images;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import dev.mure.v1.ImageDetails;
+import dev.mure.v1.ImagePlatform;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Reads the JSON in which engines and registries describe images. Engines capitalize the keys of the OCI format, so case is ignored. The
+ * results are replicated to all managers, so their size is bounded.
+ */
+public final class ImageJson {
+
+    private static final int MAX_ENTRIES = 32;
+    private static final int MAX_PATH = 256;
+    private static final String NAME = "[a-z0-9_-]{1,32}";
+
+    private ImageJson() {}
+
+    static JsonObject parse(byte[] json) throws IOException {
+        try {
+            if (JsonParser.parseString(new String(json, StandardCharsets.UTF_8)) instanceof JsonObject object) {
+                return object;
+            }
+        } catch (JsonParseException e) {
+            throw new IOException("the answer is not JSON: " + e.getMessage(), e);
+        }
+        throw new IOException("the answer is not a JSON object");
+    }
+
+    /** Reads an image's configuration, or an engine's inspection of the image. */
+    static ImageDetails details(JsonObject config) {
+        return ImageDetails.newBuilder()
+                .addAllPlatforms(platforms(Stream.of(config)))
+                .addAllVolumes(volumes(object(object(config, "config"), "volumes").keySet()))
+                .build();
+    }
+
+    /** Sorts and bounds the paths of VOLUME instructions. */
+    public static List<String> volumes(Collection<String> paths) {
+        return paths.stream()
+                .filter(path -> path.length() <= MAX_PATH && path.chars().noneMatch(Character::isISOControl))
+                .sorted()
+                .limit(MAX_ENTRIES)
+                .toList();
+    }
+
+    /** Skips the entries of an index that hold attestations. */
+    static List<ImagePlatform> platforms(Stream<JsonObject> entries) {
+        return entries
+                .filter(entry -> text(entry, "architecture").matches(NAME) && text(entry, "os").matches(NAME))
+                .map(entry -> ImagePlatform.newBuilder()
+                        .setArchitecture(text(entry, "architecture"))
+                        .setOs(text(entry, "os"))
+                        .build())
+                .filter(platform -> !platform.getArchitecture().equals("unknown"))
+                .distinct()
+                .limit(MAX_ENTRIES)
+                .toList();
+    }
+
+    static String text(JsonObject json, String key) {
+        return member(json, key).filter(JsonPrimitive.class::isInstance).map(JsonElement::getAsString).orElse("");
+    }
+
+    static JsonObject object(JsonObject json, String key) {
+        return member(json, key).filter(JsonObject.class::isInstance).map(JsonObject.class::cast)
+                .orElseGet(JsonObject::new);
+    }
+
+    static Stream<JsonObject> objects(JsonObject json, String key) {
+        return elements(json, key).filter(JsonObject.class::isInstance).map(JsonObject.class::cast);
+    }
+
+    static List<String> texts(JsonObject json, String key) {
+        return elements(json, key).filter(JsonPrimitive.class::isInstance).map(JsonElement::getAsString).toList();
+    }
+
+    private static Stream<JsonElement> elements(JsonObject json, String key) {
+        return member(json, key).filter(JsonArray.class::isInstance).stream()
+                .flatMap(array -> array.getAsJsonArray().asList().stream());
+    }
+
+    private static Optional<JsonElement> member(JsonObject json, String key) {
+        return json.entrySet().stream().filter(entry -> entry.getKey().equalsIgnoreCase(key)).map(Map.Entry::getValue)
+                .findFirst();
+    }
+}

@@ -1,0 +1,199 @@
+package dev.mure.agent.runtime.docker.images;
+
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import dev.mure.node.Architecture;
+import dev.mure.node.Platform;
+import dev.mure.node.registry.ImageName;
+import dev.mure.node.registry.StoredLogin;
+import dev.mure.v1.ImageDetails;
+import dev.mure.v1.ImagePlatform;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+
+/**
+ * Reads one image's configuration from one endpoint of its registry, by the OCI distribution API. The engine offers no way to do that short of
+ * pulling every layer.
+ */
+final class RegistryClient {
+
+    private static final String MANIFEST_TYPES = String.join(", ", "application/vnd.oci.image.index.v1+json",
+            "application/vnd.oci.image.manifest.v1+json", "application/vnd.docker.distribution.manifest.list.v2+json",
+            "application/vnd.docker.distribution.manifest.v2+json");
+    private static final int MAX_BYTES = 4 << 20;
+    private static final int MAX_REDIRECTS = 5;
+
+    private record Response(int status, String challenge, String location, ByteString body) {}
+
+    private final URI base;
+    private final ImageName image;
+    private final Optional<StoredLogin> login;
+    private final SSLSocketFactory sockets;
+    private final int timeoutMillis;
+    private String authorization = "";
+
+    /** @param image with a digest */
+    RegistryClient(URI base, ImageName image, Optional<StoredLogin> login, SSLSocketFactory sockets, Duration timeout) {
+        this.base = base;
+        this.image = image;
+        this.login = login;
+        this.sockets = sockets;
+        this.timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
+    }
+
+    /** Of an index: all its platforms, and the volumes of the image for this machine, or else of the first one. */
+    ImageDetails details() throws IOException {
+        JsonObject manifest = content("manifests", image.digest().orElseThrow());
+        List<JsonObject> entries = ImageJson.objects(manifest, "manifests")
+                .filter(entry -> !ImageJson.text(platform(entry), "architecture").equals("unknown"))
+                .toList();
+        if (entries.isEmpty()) {
+            return configOf(manifest);
+        }
+        String own = Architecture.normalize(Platform.architecture());
+        JsonObject chosen = entries.stream()
+                .filter(entry -> ImageJson.text(platform(entry), "architecture").equals(own)
+                        && ImageJson.text(platform(entry), "os").equals(Platform.os()))
+                .findFirst()
+                .orElse(entries.getFirst());
+        List<ImagePlatform> platforms = ImageJson.platforms(entries.stream().map(RegistryClient::platform));
+        return configOf(content("manifests", ImageJson.text(chosen, "digest"))).toBuilder()
+                .clearPlatforms()
+                .addAllPlatforms(platforms)
+                .build();
+    }
+
+    private static JsonObject platform(JsonObject entry) {
+        return ImageJson.object(entry, "platform");
+    }
+
+    private ImageDetails configOf(JsonObject manifest) throws IOException {
+        return ImageJson.details(content("blobs", ImageJson.text(ImageJson.object(manifest, "config"), "digest")));
+    }
+
+    private JsonObject content(String kind, String digest) throws IOException {
+        if (!digest.matches("sha256:[0-9a-f]{64}")) {
+            throw new IOException("a manifest has no SHA-256 digest for its parts");
+        }
+        URI url = base.resolve("v2/" + image.path() + '/' + kind + '/' + digest);
+        Response response = send(url, authorization, "");
+        if (response.status == HttpURLConnection.HTTP_UNAUTHORIZED && authorization.isEmpty()) {
+            authorization = authorize(response.challenge);
+            response = send(url, authorization, "");
+        }
+        for (int i = 0; i < MAX_REDIRECTS && !response.location.isEmpty(); i++) {
+            // Blobs are often in somebody else's storage, which must not see the login.
+            url = url.resolve(response.location);
+            boolean sameOrigin = Objects.equals(url.getAuthority(), base.getAuthority())
+                    && base.getScheme().equals(url.getScheme());
+            response = send(url, sameOrigin ? authorization : "", "");
+        }
+        byte[] body = bodyOf(response);
+        if (!digest.equals("sha256:" + sha256(body))) {
+            throw new IOException("the content of " + digest + " has another digest");
+        }
+        return ImageJson.parse(body);
+    }
+
+    private String authorize(String challenge) throws IOException {
+        String basic = login.filter(known -> known.identityToken().isEmpty())
+                .map(known -> "Basic " + Base64.getEncoder()
+                        .encodeToString((known.username() + ':' + known.password()).getBytes(StandardCharsets.UTF_8)))
+                .orElse("");
+        if (!challenge.toLowerCase(Locale.ROOT).startsWith("bearer ")) {
+            return basic;
+        }
+        String realm = parameter(challenge, "realm");
+        String query = "service=" + encoded(parameter(challenge, "service")) + "&scope="
+                + encoded("repository:" + image.path() + ":pull");
+        String refreshToken = login.map(StoredLogin::identityToken).orElse("");
+        JsonObject granted = ImageJson.parse(bodyOf(refreshToken.isEmpty()
+                ? send(URI.create(realm + (realm.contains("?") ? '&' : '?') + query), basic, "")
+                : send(URI.create(realm), "",
+                        query + "&grant_type=refresh_token&client_id=mure&refresh_token=" + encoded(refreshToken))));
+        String token = ImageJson.text(granted, "token");
+        return "Bearer " + (token.isEmpty() ? ImageJson.text(granted, "access_token") : token);
+    }
+
+    /** @param form the body of a POST; empty for a GET */
+    private Response send(URI url, String credentials, String form) throws IOException {
+        if (!"https".equals(url.getScheme()) && !base.getScheme().equals(url.getScheme())) {
+            throw new IOException("the registry refers to an address without TLS");
+        }
+        HttpURLConnection connection = (HttpURLConnection) url.toURL().openConnection();
+        try {
+            if (connection instanceof HttpsURLConnection secure) {
+                secure.setSSLSocketFactory(sockets);
+            }
+            connection.setConnectTimeout(timeoutMillis);
+            connection.setReadTimeout(timeoutMillis);
+            connection.setInstanceFollowRedirects(false);
+            connection.setRequestProperty("Accept", MANIFEST_TYPES + ", */*");
+            if (!credentials.isEmpty()) {
+                connection.setRequestProperty("Authorization", credentials);
+            }
+            if (!form.isEmpty()) {
+                connection.setDoOutput(true);
+                try (OutputStream out = connection.getOutputStream()) {
+                    out.write(form.getBytes(StandardCharsets.UTF_8));
+                }
+            }
+            return read(connection);
+        } finally {
+            connection.disconnect();
+        }
+    }
+
+    private static Response read(HttpURLConnection connection) throws IOException {
+        int status = connection.getResponseCode();
+        if (status != HttpURLConnection.HTTP_OK) {
+            return new Response(status, Objects.requireNonNullElse(connection.getHeaderField("WWW-Authenticate"), ""),
+                    Objects.requireNonNullElse(connection.getHeaderField("Location"), ""), ByteString.EMPTY);
+        }
+        try (InputStream in = connection.getInputStream()) {
+            return new Response(status, "", "", ByteString.copyFrom(in.readNBytes(MAX_BYTES)));
+        }
+    }
+
+    private static byte[] bodyOf(Response response) throws IOException {
+        if (response.status != HttpURLConnection.HTTP_OK) {
+            throw new IOException("the registry answers with status " + response.status);
+        }
+        return response.body.toByteArray();
+    }
+
+    private static String parameter(String challenge, String name) {
+        Matcher matcher = Pattern.compile("\\b" + name + "=\"([^\"]*)\"").matcher(challenge);
+        return matcher.find() ? matcher.group(1) : "";
+    }
+
+    private static String encoded(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    private static String sha256(byte[] content) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

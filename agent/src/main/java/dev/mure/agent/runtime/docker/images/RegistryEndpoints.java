@@ -1,0 +1,63 @@
+package dev.mure.agent.runtime.docker.images;
+
+import com.google.gson.JsonObject;
+import dev.mure.node.registry.RegistryName;
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.util.List;
+
+/** Derives the URLs of a registry from the engine's configuration, so that the agent connects only where the engine would. */
+final class RegistryEndpoints {
+
+    /** @param getsLogin false for a mirror, which belongs to somebody else than the registry */
+    record Endpoint(URI url, boolean getsLogin) {}
+
+    private RegistryEndpoints() {}
+
+    /**
+     * The endpoints in the order in which to try them; none if the engine reaches the registry through a proxy.
+     *
+     * @param info the engine's answer to {@code GET /info}
+     */
+    static List<Endpoint> of(String registry, JsonObject info) throws UnknownHostException {
+        JsonObject config = ImageJson.object(info, "RegistryConfig");
+        boolean proxied = !ImageJson.text(info, "HttpsProxy").isEmpty();
+        if (registry.equals(RegistryName.HUB)) {
+            List<String> mirrors = ImageJson.texts(config, "Mirrors");
+            if (proxied) {
+                return List.of();
+            }
+            return mirrors.isEmpty()
+                    ? List.of(new Endpoint(URI.create(RegistryName.address(registry)).resolve("/"), true))
+                    : mirrors.stream().map(url -> new Endpoint(URI.create(url.endsWith("/") ? url : url + '/'), false))
+                            .toList();
+        }
+        Endpoint secure = new Endpoint(URI.create("https://" + registry + '/'), true);
+        if (isInsecure(secure.url(), registry, config)) {
+            return List.of(secure, new Endpoint(URI.create("http://" + registry + '/'), true));
+        }
+        return proxied ? List.of() : List.of(secure);
+    }
+
+    private static boolean isInsecure(URI url, String registry, JsonObject config) throws UnknownHostException {
+        String secure = ImageJson.text(ImageJson.object(ImageJson.object(config, "IndexConfigs"), registry), "Secure");
+        if (!secure.isEmpty()) {
+            return secure.equals("false");
+        }
+        if (url.getHost() == null) {
+            throw new UnknownHostException(registry);
+        }
+        InetAddress address = InetAddress.getByName(url.getHost());
+        return ImageJson.texts(config, "InsecureRegistryCIDRs").stream().anyMatch(range -> contains(range, address));
+    }
+
+    private static boolean contains(String range, InetAddress address) {
+        int slash = range.indexOf('/');
+        byte[] first = InetAddress.ofLiteral(range.substring(0, slash)).getAddress();
+        int hostBits = first.length * Byte.SIZE - Integer.parseInt(range.substring(slash + 1));
+        return first.length == address.getAddress().length && new BigInteger(1, first).shiftRight(hostBits)
+                .equals(new BigInteger(1, address.getAddress()).shiftRight(hostBits));
+    }
+}

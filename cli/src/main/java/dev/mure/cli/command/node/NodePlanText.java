@@ -42,6 +42,7 @@ final class NodePlanText {
         return switch (task.getFate()) {
             case MOVES -> "move to " + task.getToNodeName();
             case ENDS -> "stop, and need no successor";
+            case FINISHES -> "finish there first: it is a running job";
             case STAYS -> "stay: " + task.getReason();
             case STRANDED -> "stop, and nothing would run in its place: " + task.getReason();
             case FATE_UNSPECIFIED, UNRECOGNIZED -> "leave later than the plan looks ahead";

@@ -24,7 +24,7 @@ function something(roll) {
   return one([
     'the quick brown fox'.slice(0, roll(20)),
     one(['größe', 'x', '\r\n', '\r', '\n', '\b', '\t', '\x07']),
-    `\x1b[${roll(4) || ''}${one([...'ABCDEFGdXP@LMST'])}`,
+    `\x1b[${roll(4) || ''}${one([...'ABCDEFGIZdXP@LMST'])}`,
     `\x1b[${roll(3)}${one(['J', 'K'])}`,
     `\x1b[${roll(ROWS + 2)};${roll(COLUMNS + 2)}${one(['H', 'r'])}`,
     one(['\x1bM', '\x1bD', '\x1bE', '\x1b[4h', '\x1b[4l', '\x1b[1;31m', '\x1b[m', '\x1b]0;title\x07', '\x1b(0lqk\x1b(B', '\x1b[>4;2m']),
@@ -73,6 +73,12 @@ test('knows colours and wide characters', () => {
     { text: '', look: { bold: true, ink: 'rgb(255 0 0)', paper: 'rgb(1 2 3)' } },
     { text: 'x', look: { ink: 'var(--ansi-10)' } },
   ]);
+});
+
+test('gives an emoji two columns', () => {
+  const screen = new Screen(2, COLUMNS, () => {});
+  screen.write('✅❌→');
+  assert.equal(screen.x, 5);
 });
 
 test('sends keys as xterm does, and leaves a way out', () => {

@@ -13,6 +13,8 @@ const SEQUENCE = /\x1b(?:\[([<-?]?)([\d;:]*)([ -/]*[@-~])|[\]P^_X][^\x07\x1b]*(?
 // biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const BEGUN = /\x1b(?:\[[0-?]*[ -/]*|[\]P^_X][^\x07\x1b]*\x1b?|[ -/]*)$/y;
 const WIDE = /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\uff00-\uff60\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}]/u;
+/** Such as ✅. The two letters of a flag take a column each. */
+const EMOJI = /(?!\p{Regional_Indicator})\p{Emoji_Presentation}/u;
 /** For `j` to `x` in DEC's set of lines. */
 const BOXES = '┘┐┌└┼⎺⎻─⎼⎽├┤┴┬│';
 
@@ -139,7 +141,7 @@ export class Screen {
       if (before) places[this.x - 1] = { ...before, text: (before.text + character).slice(0, 16) };
       return;
     }
-    const width = WIDE.test(character) ? 2 : 1;
+    const width = WIDE.test(character) || EMOJI.test(character) ? 2 : 1;
     if (this.x + width > this.columns) {
       this.x = this.modes.has(7) ? 0 : this.columns - width;
       if (this.modes.has(7)) this.#lineFeed();
@@ -229,6 +231,10 @@ export class Screen {
     };
     if (moves[what]) return this.#moveTo(...moves[what]);
     switch (what) {
+      case 'I':
+        return this.x < columns && this.#moveTo((Math.floor(x / 8) + count) * 8, y);
+      case 'Z':
+        return this.x < columns && this.#moveTo(Math.max(0, Math.ceil(x / 8) - count) * 8, y);
       case 'J':
         if (first === 3) this.history = [];
         for (let row = 0; row < rows && first < 3; row++) {

@@ -10,9 +10,10 @@ async function until(check) {
 
 async function main(socketPath) {
   const docker = new Docker({socketPath});
+  // dockerode repeats the spec in a header when it creates, and in the query when it updates.
   const {id} = await docker.createService({
     Name: 'node',
-    TaskTemplate: {ContainerSpec: {Image: 'counting:1'}},
+    TaskTemplate: {ContainerSpec: {Image: 'counting:1', Env: [`KEY=${'k'.repeat(40000)}`]}},
     Mode: {Replicated: {Replicas: 2}},
     UpdateConfig: {Parallelism: 1, Monitor: 1e9},
   });

@@ -147,7 +147,7 @@ public final class HttpDoor implements AutoCloseable {
         HttpConfiguration configuration = new HttpConfiguration();
         configuration.setSendServerVersion(false);
         configuration.setSendDateHeader(false);
-        configuration.setRequestHeaderSize(Limits.HEADER_BYTES);
+        configuration.setRequestHeaderSize(Limits.HTTP_HEADER_BYTES);
         configuration.setHttpCompliance(HttpCompliance.RFC7230);
         return new HttpConnectionFactory(configuration);
     }

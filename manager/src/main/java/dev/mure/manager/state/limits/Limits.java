@@ -10,8 +10,10 @@ public final class Limits {
     public static final int MESSAGE_BYTES = 16 << 20;
     /** Bytes of the body of an HTTP request: above {@link SpecLimits#REQUEST_BYTES}, since JSON is longer than what it says. */
     public static final int BODY_BYTES = 2 << 20;
-    /** Bytes of all headers of a request. */
+    /** Bytes of all headers of a gRPC call. */
     public static final int HEADER_BYTES = 16 << 10;
+    /** Bytes of an HTTP request's line and headers. As large as Docker's limit, since dockerode repeats the body in the query. */
+    public static final int HTTP_HEADER_BYTES = 1 << 20;
     /** Levels of messages in messages; protobuf's own limit in both codecs. */
     public static final int DEPTH = 100;
 

@@ -76,7 +76,7 @@ class HttpDoorTest extends OpenDoor {
                     .contains("resource_exhausted", "(2 MiB)");
         }
         try (RawHttp client = new RawHttp(unix())) {
-            assertThat(client.get("/", "X: " + "x".repeat(Limits.HEADER_BYTES)).status()).isEqualTo(431);
+            assertThat(client.get("/", "X: " + "x".repeat(Limits.HTTP_HEADER_BYTES)).status()).isEqualTo(431);
         }
     }
 

@@ -117,6 +117,7 @@
     <playwright.version>1.64.0</playwright.version>
     <prometheus.version>1.10.0</prometheus.version>
     <ratis.version>3.3.0</ratis.version>
+    <re2j.version>1.8</re2j.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <surefire.version>3.6.1</surefire.version>
@@ -266,6 +267,11 @@
         <groupId>org.immutables</groupId>
         <artifactId>value-annotations</artifactId>
         <version>2.12.2</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
       </dependency>
       <dependency>
         <groupId>org.pcollections</groupId>

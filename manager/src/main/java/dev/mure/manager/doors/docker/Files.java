@@ -15,6 +15,7 @@ import dev.mure.v1.UpdateFileRequest;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** {@code docker secret} or {@code docker config}. */
 final class Files {
@@ -43,13 +44,21 @@ final class Files {
         List<Object> documents = new ArrayList<>();
         for (FileView file : request.call(ControlGrpc.getListFilesMethod(),
                 ListFilesRequest.newBuilder().setKind(kind).setWithData(true).build()).getFilesList()) {
-            if (filters.fit("id", file.getId()::startsWith) && filters.fit("name", file.getName()::startsWith)
-                    && filters.fit("names", file.getName()::equals)
-                    && filters.fitLabels("label", file.getLabelsList())) {
+            if (isNamed(file, filters) && filters.fitLabels("label", file.getLabelsList())) {
                 documents.add(FileDocument.of(file, kind));
             }
         }
         return DockerAnswer.json(documents);
+    }
+
+    /** Unlike in other lists, a swarm shows what matches any of these keys, and ignores the case of names. */
+    private static boolean isNamed(FileView file, Filters filters) {
+        String name = file.getName();
+        return Stream.of("id", "name", "names").allMatch(key -> filters.of(key).isEmpty())
+                || filters.of("id").stream().anyMatch(file.getId()::startsWith)
+                || filters.of("name").stream()
+                        .anyMatch(prefix -> name.regionMatches(true, 0, prefix, 0, prefix.length()))
+                || filters.of("names").stream().anyMatch(name::equalsIgnoreCase);
     }
 
     private DockerAnswer inspect(DockerRequest request) throws DockerFault {

@@ -4,6 +4,9 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
 import dev.mure.v1.Label;
 import java.util.HashMap;
 import java.util.List;
@@ -12,8 +15,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** What a client wants to see of a list: of each key one of the values has to fit, of labels all. */
+/** The filters of a list request. For each key one of the values has to match; for labels, all of them. */
 record Filters(Map<String, List<String>> values) {
+
+    private static final Pattern REPETITION = Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
+    private static final int MAX_EXPANDED_LENGTH = 100_000;
 
     /** Go's clients write {@code {"name":{"web":true}}}, others {@code {"name":["web"]}}. */
     static Filters parse(String text, Set<String> known) throws DockerFault {
@@ -49,9 +55,65 @@ record Filters(Map<String, List<String>> values) {
         return of(key).isEmpty() || of(key).stream().anyMatch(value);
     }
 
-    /** Whether all that is asked of labels holds, each {@code KEY} or {@code KEY=VALUE}. */
+    /** As {@link #fit}, for a key that takes only certain words, in any case. Empty values are ignored. */
+    boolean fitWord(String key, String actual) {
+        return of(key).stream().allMatch(String::isEmpty) || of(key).stream().anyMatch(actual::equalsIgnoreCase);
+    }
+
+    void requireWords(String key, String... allowed) throws DockerFault {
+        for (String value : of(key)) {
+            if (!value.isEmpty() && Stream.of(allowed).noneMatch(value::equalsIgnoreCase)) {
+                throw new DockerFault(400, "Invalid " + key + " filter: '" + value + "'");
+            }
+        }
+    }
+
+    /** Compiles the values as Go's regular expressions, which match anywhere in a text. An invalid one matches only itself. */
+    Predicate<String> patterns(String key) throws DockerFault {
+        if (of(key).stream().mapToDouble(Filters::expandedLength).sum() > MAX_EXPANDED_LENGTH) {
+            throw new DockerFault(400, "invalid filter '" + key + "': too large: use fewer or smaller repetitions");
+        }
+        List<Pattern> patterns = of(key).stream().flatMap(Filters::compile).toList();
+        return text -> fit(key, text::equals) || patterns.stream().anyMatch(pattern -> pattern.matcher(text).find());
+    }
+
+    /** An upper bound. The library expands nested repetitions without a limit, which could exhaust the heap. */
+    private static double expandedLength(String expression) {
+        double length = expression.length();
+        for (Matcher count = REPETITION.matcher(expression); count.find();) {
+            length *= Double.parseDouble(count.group(1)) + 1;
+        }
+        return length;
+    }
+
+    private static Stream<Pattern> compile(String expression) {
+        try {
+            return Stream.of(Pattern.compile(expression));
+        } catch (PatternSyntaxException e) {
+            return Stream.empty();
+        }
+    }
+
+    /** Returns the label filters of a swarm object, for which {@code KEY=} means any value, as {@code KEY} does. */
+    List<String> labels(String key) {
+        return of(key).stream()
+                .map(wanted -> wanted.endsWith("=") && wanted.indexOf('=') == wanted.length() - 1
+                        ? wanted.substring(0, wanted.length() - 1)
+                        : wanted)
+                .toList();
+    }
+
     boolean fitLabels(String key, List<Label> labels) {
-        return of(key).stream().allMatch(wanted -> labels.stream()
+        return hasAll(labels, labels(key));
+    }
+
+    /** As the engine filters networks: {@code KEY=} means the empty value. */
+    boolean fitLabelsExactly(String key, List<Label> labels) {
+        return hasAll(labels, of(key));
+    }
+
+    private static boolean hasAll(List<Label> labels, List<String> filters) {
+        return filters.stream().allMatch(wanted -> labels.stream()
                 .flatMap(label -> Stream.of(label.getKey(), label.getKey() + '=' + label.getValue()))
                 .anyMatch(wanted::equals));
     }

@@ -17,7 +17,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** {@code docker network}, of those that all nodes are in. */
 final class Networks {
@@ -40,22 +42,40 @@ final class Networks {
 
     private static DockerAnswer list(DockerRequest request) throws DockerFault {
         Filters filters = request.filters("id", "name", "label", "driver", "scope", "type", "dangling");
+        Predicate<String> ids = filters.patterns("id");
+        Predicate<String> names = filters.patterns("name");
+        Optional<Boolean> dangling = dangling(filters);
+        for (String type : filters.of("type")) {
+            if (!Set.of("builtin", "custom").contains(type)) {
+                throw new DockerFault(400, "invalid filter: 'type'='" + type + "'");
+            }
+        }
         List<Object> documents = new ArrayList<>();
         for (NetworkView view : request.call(ControlGrpc.getListNetworksMethod(),
                 ListNetworksRequest.getDefaultInstance()).getNetworksList()) {
             NamedObject network = view.getNetwork();
-            if (filters.fit("id", network.getId()::startsWith)
-                    && filters.fit("name", network.getName()::contains)
-                    && filters.fitLabels("label", network.getLabelsList())
+            if (ids.test(network.getId()) && names.test(network.getName())
+                    && filters.fitLabelsExactly("label", network.getLabelsList())
                     && filters.fit("driver", NetworkDocument.DRIVER::equals)
                     && filters.fit("scope", NetworkDocument.SCOPE::equals)
                     && filters.fit("type", "custom"::equals)
-                    && filters.fit("dangling",
-                            wish -> Set.of("1", "true").contains(wish) == (view.getServicesCount() == 0))) {
+                    && dangling.map(unused -> unused == (view.getServicesCount() == 0)).orElse(true)) {
                 documents.add(NetworkDocument.of(view, false));
             }
         }
         return DockerAnswer.json(documents);
+    }
+
+    private static Optional<Boolean> dangling(Filters filters) throws DockerFault {
+        List<String> values = filters.of("dangling");
+        if (values.size() > 1) {
+            throw new DockerFault(400, "got more than one value for filter key \"dangling\"");
+        }
+        if (!Set.of("0", "false", "1", "true").containsAll(values)) {
+            throw new DockerFault(400,
+                    "invalid value for filter 'dangling', must be \"true\" (or \"1\"), or \"false\" (or \"0\")");
+        }
+        return values.stream().findFirst().map(Set.of("1", "true")::contains);
     }
 
     private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
@@ -76,7 +96,19 @@ final class Networks {
             throw new DockerFault(400, "network driver " + driver
                     + ": networks that all nodes are in have the driver overlay; others are made at a node's engine");
         }
-        List<Fields> ranges = fields.object("IPAM").objects("Config");
+        if (fields.isTrue("Ingress")) {
+            throw new DockerFault(409,
+                    "ingress network is already present: every node answers on published ports without one");
+        }
+        List<String> warnings = new ArrayList<>(ignoredOptions(fields));
+        List<Fields> ranges = new ArrayList<>();
+        for (Fields range : fields.object("IPAM").objects("Config")) {
+            if (range.text("Subnet").contains(":")) {
+                warnings.add("the IPv6 subnet " + range.text("Subnet") + " is ignored: networks have only IPv4");
+            } else {
+                ranges.add(range);
+            }
+        }
         if (ranges.size() > 1) {
             throw new DockerFault(400, "IPAM.Config: a network has one subnet here");
         }
@@ -94,8 +126,28 @@ final class Networks {
                         .addAllLabels(fields.labels("Labels"))
                         .setNetwork(network)
                         .build());
+        warnings.addAll(created.getWarningsList());
         return DockerAnswer.json(201,
-                new Document().put("Id", created.getId()).put("Warning", String.join("; ", created.getWarningsList())));
+                new Document().put("Id", created.getId()).put("Warning", String.join("; ", warnings)));
+    }
+
+    private static List<String> ignoredOptions(Fields fields) throws InvalidFieldException {
+        List<String> warnings = new ArrayList<>();
+        if (fields.isTrue("EnableIPv6")) {
+            warnings.add("EnableIPv6 is ignored: networks have only IPv4");
+        }
+        if (!Set.of("", "default").contains(fields.object("IPAM").text("Driver"))) {
+            warnings.add("IPAM.Driver is ignored: the managers assign all addresses");
+        }
+        for (Fields range : fields.object("IPAM").objects("Config")) {
+            if (!range.text("IPRange").isEmpty()) {
+                warnings.add("IPRange is ignored: tasks get addresses from the whole subnet");
+            }
+            if (!range.labels("AuxiliaryAddresses").isEmpty()) {
+                warnings.add("AuxiliaryAddresses are ignored: tasks may get those addresses");
+            }
+        }
+        return warnings;
     }
 
     private DockerAnswer remove(DockerRequest request) throws DockerFault {

@@ -42,6 +42,8 @@ final class Nodes {
 
     private DockerAnswer list(DockerRequest request) throws DockerFault {
         Filters filters = request.filters("id", "name", "label", "node.label", "role", "membership");
+        filters.requireWords("role", "worker", "manager");
+        filters.requireWords("membership", "accepted", "pending");
         List<NodeView> nodes = all(request);
         return listed.of(List.of(filters, nodes), () -> list(nodes, filters));
     }
@@ -52,7 +54,7 @@ final class Nodes {
             Node node = view.getNode();
             if (filters.fit("id", node.getId()::startsWith) && filters.fit("name", node.getName()::startsWith)
                     && filters.fitLabels("node.label", node.getLabelsList()) && filters.of("label").isEmpty()
-                    && filters.fit("role", role(node)::equals) && filters.fit("membership", "accepted"::equals)) {
+                    && filters.fitWord("role", role(node)) && filters.fitWord("membership", "accepted")) {
                 documents.add(document(view));
             }
         }

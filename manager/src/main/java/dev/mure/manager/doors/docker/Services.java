@@ -54,7 +54,7 @@ final class Services {
         List<ServiceView> services = request.call(ControlGrpc.getListServicesMethod(), ListServicesRequest.newBuilder()
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
-                .addAllLabels(filters.of("label"))
+                .addAllLabels(filters.labels("label"))
                 .build()).getServicesList();
         List<NetworkView> networks = networks(request, services);
         List<Object> documents = new ArrayList<>();

@@ -69,6 +69,7 @@ final class Tasks {
         KnownServices services = KnownServices.of(request, tasks, consistency);
         return DockerAnswer.json(documents(request, services, tasks.stream()
                 .filter(task -> filters.fit("service", word -> isOf(task, word))
+                        && filters.fit("runtime", "container"::equals)
                         && filters.fitLabels("label", services.labels(task))
                         && filters.fit("_up-to-date", wish -> wish.equals("true") == task.getUpToDate()))
                 .toList()));

@@ -43,6 +43,7 @@ final class KnownTask {
     private final Predicate<String> mayStartAfter;
     private final Thread supervisor;
     private final Semaphore news = new Semaphore(0);
+    private final ShutdownDelayTimer shutdownDelay = new ShutdownDelayTimer();
 
     private final ReentrantLock lock = new ReentrantLock();
     // Guarded by lock.
@@ -102,6 +103,11 @@ final class KnownTask {
         return taskId;
     }
 
+    /** How long the task was seen in its shutdown delay. */
+    Duration shutdownDelay() {
+        return shutdownDelay.elapsed();
+    }
+
     void start() {
         supervisor.start();
     }
@@ -123,6 +129,7 @@ final class KnownTask {
             newOrder = newest.getDesired().getState() != assignment.getDesired().getState();
             boolean newLogin = newest.hasRegistryLogin()
                     && !newest.getRegistryLogin().equals(assignment.getRegistryLogin());
+            shutdownDelay.note(newest.getShutdownDelayed(), System.nanoTime());
             assignment = newest;
             if (newLogin && underWay == Action.PREPARE && !registryTrouble.isEmpty()) {
                 supervisor.interrupt(); // It may be given more than the one before.

@@ -182,12 +182,12 @@ final class TaskSupervisor implements Runnable {
                 networks.attach(order));
     }
 
-    /** Another one holds at once. Who stops because it is unhealthy has none. */
+    /** Another one holds at once. Who stops because it is unhealthy has none. The shutdown delay counts towards it. */
     private Duration drainPeriod() {
         Assignment order = task.assignment();
         return order.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 ? Duration.ZERO
-                : duration(order.getDrainPeriod());
+                : duration(order.getDrainPeriod()).minus(task.shutdownDelay());
     }
 
     private Duration grace() {

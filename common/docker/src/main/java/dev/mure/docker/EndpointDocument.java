@@ -43,6 +43,9 @@ public final class EndpointDocument {
     public static Document wanted(ServiceSpec spec) {
         Document document = new Document().put("Mode", mode(spec));
         putUnlessEmpty(document, "Ports", ports(spec));
+        if (spec.getEndpoint().hasShutdownDelay()) {
+            document.put("ShutdownDelay", DockerText.of(spec.getEndpoint().getShutdownDelay()).toNanos());
+        }
         Duration drain = DockerText.of(spec.getEndpoint().getDrainPeriod());
         return drain.isZero() ? document : document.put("DrainPeriod", drain.toNanos());
     }

@@ -28,7 +28,7 @@ class RoundTripTest {
                 mounts { type: VOLUME source: 'data' target: '/data' } }
               restart { condition: ANY delay { seconds: 5 } max_delay { seconds: 60 } }
               placement { constraints: 'node.role==worker' volumes_elsewhere: true } }
-            endpoint { mode: VIP drain_period { seconds: 7 }
+            endpoint { mode: VIP drain_period { seconds: 7 } shutdown_delay { }
               ports { protocol: TCP target_port: 80 published_port: 8080 only_at: '127.0.0.1' }
               ports { protocol: TCP target_port: 81 published_port: 8081 client_address_kept: true } }""");
     private static final ServiceSpec SHOWN = RoundTrip.shown(STORED, 4);

@@ -51,6 +51,7 @@ final class NetworkValidation {
                 "network host: tasks in the network of their node are in no other one: leave the others out");
         checkMode(spec.getEndpoint());
         checkDuration("drain-period", spec.getEndpoint().getDrainPeriod());
+        checkDuration("shutdown-delay", spec.getEndpoint().getShutdownDelay());
     }
 
     private static void checkAliases(NetworkAttachment network) throws InvalidSpecException {

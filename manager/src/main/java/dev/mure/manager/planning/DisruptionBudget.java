@@ -2,6 +2,7 @@ package dev.mure.manager.planning;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
@@ -108,9 +109,14 @@ public final class DisruptionBudget {
                 || RestartPause.endMillis(state, task) > nowMillis);
     }
 
-    /** Counts from the last time that something was seen of the slot. */
+    /** Counts from the last time that something was seen of the slot, or from the end of a shutdown delay. */
     private long patienceEndsMillis(Slot slot) {
-        return startDeadlineMillis(policy)
-                + slot.tasks().stream().mapToLong(task -> task.getStatus().getClockMillis()).max().orElse(0);
+        return startDeadlineMillis(policy) + slot.tasks().stream().mapToLong(this::lastActiveMillis).max().orElse(0);
+    }
+
+    private long lastActiveMillis(Task task) {
+        long seen = task.getStatus().getClockMillis();
+        long delay = task.hasLeaving() && TaskFate.runs(state, task) ? ShutdownDelay.millis(service) : 0;
+        return delay == 0 ? seen : Math.max(seen, task.getLeaving().getClockMillis() + delay);
     }
 }

@@ -1,7 +1,11 @@
 package dev.mure.manager.planning;
 
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.RouteSettlement;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.Label;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
@@ -22,6 +26,7 @@ import java.util.function.UnaryOperator;
 final class ScenarioNodes {
 
     private final ScenarioLeader leader;
+    private final RouteSettlement settlement = new RouteSettlement();
     private int lastSession;
 
     ScenarioNodes(ScenarioLeader leader) {
@@ -88,6 +93,11 @@ final class ScenarioNodes {
     /** What all agents with a session have to report after one step of what they are told. */
     List<Mutation.Builder> step() {
         List<Mutation.Builder> news = new ArrayList<>();
+        ClusterState state = leader.state();
+        if (state.leavingTasks().stream().anyMatch(this::hasShutdownDelay) || state.leavingTasks().isEmpty()) {
+            settlement.look(state, _ -> state.index(), leader.now())
+                    .ifPresent(settled -> news.add(RouteSettlement.mutation(state, settled, leader.now()).toBuilder()));
+        }
         for (Task task : leader.state().tasks()) {
             next(task).filter(seen -> reachable(task))
                     .ifPresent(seen -> news.add(observation(task, seen, status -> status)));
@@ -95,10 +105,18 @@ final class ScenarioNodes {
         return news;
     }
 
+    /** Only these wait until their stop is released: other scenarios need no time to pass for a stop. */
+    private boolean hasShutdownDelay(Task task) {
+        return leader.state().service(task.getServiceId())
+                .filter(service -> service.getEndpoint().hasShutdownDelay() || ShutdownDelay.millis(service) > 0)
+                .isPresent();
+    }
+
     private Optional<TaskState> next(Task task) {
         TaskState seen = task.getStatus().getState();
         String image = ScenarioService.image(leader.state(), task);
-        if (TaskStates.ended(task) || task.getNodeId().isEmpty()) {
+        if (TaskStates.ended(task) || task.getNodeId().isEmpty()
+                || (HeldStops.isHeld(leader.state(), task) && hasShutdownDelay(task))) {
             return Optional.empty();
         } else if (!TaskStates.wanted(task)) {
             return Optional.of(TaskState.TASK_STATE_SHUTDOWN);

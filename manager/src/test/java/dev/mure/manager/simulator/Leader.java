@@ -136,11 +136,11 @@ final class Leader {
 
     /** Looks again and again while stops wait for nodes to take up routes. */
     void letStopsGoOn() {
-        if (!lookingAtStops && !deposed && !HeldStops.in(world.log().state()).isEmpty()) {
+        if (!lookingAtStops && !deposed && HeldStops.needRelease(world.log().state())) {
             lookingAtStops = true;
             settlement.look(world.log().state(), taken::by, world.log().clock())
                     .ifPresent(settled -> decide(
-                            (state, now) -> List.of(Mutation.newBuilder().setSettleRoutes(settled).build())));
+                            (state, now) -> List.of(RouteSettlement.mutation(state, settled, now))));
             world.timeline().after(50, () -> {
                 lookingAtStops = false;
                 letStopsGoOn();

@@ -12,6 +12,7 @@ import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.Node;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.RestartPolicy;
@@ -238,7 +239,8 @@ final class RolloutRules {
                 + MinHealthy.mostMillis(policy);
         long most = Math.max(start, orDefault(Durations.toMillis(policy.getProgressDeadline()), 10 * 60_000));
         assertThat(moved - after.clockMillis()).as("time until the deadline")
-                .isLessThanOrEqualTo(most + Durations.toMillis(policy.getDelay()));
+                .isLessThanOrEqualTo(most + Durations.toMillis(policy.getDelay())
+                        + after.service(rollout.getServiceId()).map(ShutdownDelay::millis).orElse(0L));
     }
 
     private static long orDefault(long millis, long otherwise) {

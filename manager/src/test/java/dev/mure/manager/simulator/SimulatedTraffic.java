@@ -2,6 +2,7 @@ package dev.mure.manager.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.state.store.ClusterState;
@@ -42,12 +43,15 @@ final class SimulatedTraffic {
     private final Random random;
     /** Whether services publish ports. */
     private final boolean publishes;
+    /** Whether those have shutdown delays. */
+    private final boolean delays;
     private final boolean used;
     private final Map<String, Taken> byNode = new HashMap<>();
 
     SimulatedTraffic(World world, long seed) {
         this.world = world;
         publishes = seed % 3 == 1;
+        delays = seed % 6 == 4;
         used = publishes || world.networks().used();
         random = new Random(seed * 13);
     }
@@ -59,6 +63,9 @@ final class SimulatedTraffic {
             if (random.nextInt(4) > 0) {
                 service.getEndpointBuilder().addPorts(
                         IngressPort.newBuilder().setTargetPort(80).setPublishedPort(30_000 + random.nextInt(1_000)));
+                if (delays) {
+                    service.getEndpointBuilder().setShutdownDelay(Durations.fromSeconds(random.nextInt(20)));
+                }
             }
         }
     }
@@ -70,6 +77,11 @@ final class SimulatedTraffic {
         }
         for (String id : Invariants.changedTasks(transaction)) {
             after.task(id).ifPresent(task -> leavesInTime(before, task));
+        }
+        for (Task task : before.leavingTasks()) {
+            assertThat(!HeldStops.isHeld(before, task)
+                    && after.task(task.getId()).filter(now -> HeldStops.isHeld(after, now)).isPresent())
+                    .as("the released stop of " + task.getId() + " is held again").isFalse();
         }
         boolean awaited =
                 HeldStops.in(after).stream().anyMatch(task -> task.getLeaving().getVersion() == after.index());

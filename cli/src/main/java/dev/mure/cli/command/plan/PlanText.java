@@ -3,6 +3,7 @@ package dev.mure.cli.command.plan;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
 import dev.mure.docker.DockerText;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;
@@ -44,6 +45,11 @@ public final class PlanText {
                 text.append("Estimated time: ").append(HumanDuration.about(DockerText.of(plan.getEstimate())))
                         .append('\n');
             }
+        }
+        if (plan.hasShutdownDelay()) {
+            text.append(plan.getWavesCount() > 0 ? "" : "\n").append("Shutdown delay: old tasks keep serving for ")
+                    .append(GoDuration.print(DockerText.of(plan.getShutdownDelay())))
+                    .append(" before their stop signal\n");
         }
         appendLines(text, "Blockers:", plan.getBlockersList());
         return text.toString();

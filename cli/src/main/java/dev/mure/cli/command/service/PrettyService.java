@@ -9,6 +9,7 @@ import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.PortEntry;
 import dev.mure.docker.ShareText;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GenericResource;
@@ -25,6 +26,7 @@ import dev.mure.v1.SecretReference;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Ulimit;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -83,6 +85,11 @@ final class PrettyService {
         if (spec.getEndpoint().hasDrainPeriod()) {
             text.append("\nDrain Period:\t")
                     .append(GoDuration.print(DockerText.of(spec.getEndpoint().getDrainPeriod())));
+        }
+        long delay = ShutdownDelay.millis(spec.getEndpoint(), spec.getLabelsList());
+        if (delay > 0 || spec.getEndpoint().hasShutdownDelay()) {
+            text.append("\nShutdown Delay:\t").append(GoDuration.print(Duration.ofMillis(delay)))
+                    .append(spec.getEndpoint().hasShutdownDelay() ? "" : " (default for its proxy labels)");
         }
         appendPorts(text, PortEntry.of(spec));
         appendHealth(text, spec.getTask().getContainer().getHealth());

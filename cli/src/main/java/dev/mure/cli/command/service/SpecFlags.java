@@ -146,7 +146,7 @@ final class SpecFlags {
     private static ServiceSpec complete(ServiceSpec.Builder spec) {
         EndpointSpec endpoint = spec.getEndpoint();
         return endpoint.getPortsCount() == 0 && endpoint.getMode() != EndpointSpec.Mode.DNSRR
-                && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance())
+                && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance()) && !endpoint.hasShutdownDelay()
                         ? spec.clearEndpoint().build()
                         : spec.build();
     }

@@ -34,6 +34,10 @@ final class SpecTable {
             FieldFlag.of("--drain-period", "DURATION",
                     "How long a task may go on with open connections before its stop signal. Default 0s.",
                     "endpoint.drain_period"),
+            FieldFlag.of("--shutdown-delay", "DURATION",
+                    "How long a task keeps serving after it left the routes, for proxies that poll. 0 = none;"
+                            + " without the flag 20s if the labels show Traefik or Caddy.",
+                    "endpoint.shutdown_delay"),
             FieldFlag.of("--volume-elsewhere", "",
                     "Let tasks start with an empty volume on another node than the one that has their data.",
                     "task.placement.volumes_elsewhere"),

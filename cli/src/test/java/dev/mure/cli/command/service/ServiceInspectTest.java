@@ -282,6 +282,24 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
+    void showsTheDefaultShutdownDelayOutsideTheSpec() {
+        ServiceView.Builder service = global().toBuilder();
+        service.getSpecBuilder().addLabelsBuilder().setKey("traefik.enable").setValue("true");
+        answer(service.build());
+        assertThat(mure("service", "inspect", "--pretty", "g").out())
+                .contains("\nShutdown Delay:\t20s (default for its proxy labels)\n");
+        assertThat(mure("service", "inspect", "g").out()).doesNotContain("ShutdownDelay");
+    }
+
+    @Test
+    void showsThatTheShutdownDelayIsTurnedOff() {
+        ServiceView.Builder service = global().toBuilder();
+        service.getSpecBuilder().getEndpointBuilder().setShutdownDelay(Samples.seconds(0));
+        answer(service.build());
+        assertThat(mure("service", "inspect", "--pretty", "g").out()).contains("\nShutdown Delay:\t0s\n");
+    }
+
+    @Test
     void showsADrainPeriod() {
         ServiceView.Builder service = global().toBuilder();
         service.getSpecBuilder().getEndpointBuilder().setDrainPeriod(Samples.seconds(90));

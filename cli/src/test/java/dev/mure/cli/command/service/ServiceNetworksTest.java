@@ -112,6 +112,14 @@ class ServiceNetworksTest extends TestWithManager {
         assertThat(create("--drain-period 0s").hasEndpoint()).isFalse();
     }
 
+    @Test
+    void aShutdownDelayOfZeroIsSentSinceItOverridesTheDefault() throws IOException {
+        assertThat(create("--shutdown-delay 45s").getEndpoint())
+                .isEqualTo(EndpointSpec.newBuilder().setShutdownDelay(Samples.seconds(45)).build());
+        assertThat(create("--shutdown-delay 0").getEndpoint())
+                .isEqualTo(EndpointSpec.newBuilder().setShutdownDelay(Samples.seconds(0)).build());
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "--network-add new | aa1 ab2 new",

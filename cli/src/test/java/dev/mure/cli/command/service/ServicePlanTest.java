@@ -68,6 +68,16 @@ class ServicePlanTest extends TestWithManager {
     }
 
     @Test
+    void showsTheShutdownDelay() {
+        manager.answer("PlanUpdate", PLAN.toBuilder().setShutdownDelay(Samples.seconds(20)).build());
+
+        assertThat(mure("service", "update", "--plan", "redis").out()).endsWith("""
+                Estimated time: about 1m15s
+                Shutdown delay: old tasks keep serving for 20s before their stop signal
+                """);
+    }
+
+    @Test
     void failsWhenSomethingWouldBlock() {
         manager.answer("PlanUpdate", PLAN.toBuilder().clearWaves().clearDifferences().setEffect(Effect.RESUMED)
                 .addBlockers("redis.2: no suitable node (insufficient resources on 3 nodes)").build());

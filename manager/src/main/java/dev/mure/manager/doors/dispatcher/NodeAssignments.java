@@ -171,6 +171,7 @@ final class NodeAssignments {
                 .setRevision(task.getRevision())
                 .setSlot(task.getSlot())
                 .setDesired(HeldStops.order(state, task))
+                .setShutdownDelayed(HeldStops.isDelayed(state, task))
                 .addAllAddresses(task.getAddressesList())
                 .setObserved(task.getStatus().getState())
                 .setContainer(task.getStatus().getContainer());

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.forecast.RecentStarts;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutView;
@@ -210,8 +211,21 @@ public final class RolloutViews {
                 .sorted()
                 .toList();
         return taken.isEmpty()
-                ? RecentStarts.medianMillis(state, rollout.getServiceId())
+                ? RecentStarts.medianMillis(state, rollout.getServiceId()).stream()
+                        .map(start -> start + shutdownDelayMillis(state, rollout))
+                        .findFirst()
                 : OptionalLong.of(taken.get(taken.size() / 2));
+    }
+
+    /** A stop-first turn includes the delay, unless all slots stop together. */
+    private static long shutdownDelayMillis(ClusterState state, Rollout rollout) {
+        boolean stopsFirst = switch (rollout.getPolicy().getOrder()) {
+            case START_FIRST, AUTO -> false;
+            case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> true;
+        };
+        return stopsFirst && lanes(rollout, rollout.getSlotsTotal()) < rollout.getSlotsTotal()
+                ? state.service(rollout.getServiceId()).map(ShutdownDelay::millis).orElse(0L)
+                : 0;
     }
 
     private static int lanes(Rollout rollout, int slots) {

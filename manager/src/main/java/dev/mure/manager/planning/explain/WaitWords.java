@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.RestartPause;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.traffic.DelayedStops;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -24,18 +25,21 @@ final class WaitWords {
     private final ClusterState state;
     private final long nowMillis;
     private final TaskTrouble troubles;
+    private final DelayedStops delays;
 
     WaitWords(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
         this.troubles = new TaskTrouble(state);
+        this.delays = new DelayedStops(state);
     }
 
     /** Empty if it waits for nothing. */
     Optional<Waiting> of(SlotView slot) {
         Optional<Waiting> waiting = slot.inWork()
                 ? Optional.of(work(slot).and(deadline(slot)))
-                : retry(slot).or(() -> crashLoop(slot)).or(() -> givenUp(slot.slot()));
+                : retry(slot).or(() -> crashLoop(slot)).or(() -> givenUp(slot.slot()))
+                        .or(() -> shutdownDelay(slot.slot()));
         return waiting.map(what -> what.of(SlotName.of(state, slot.slot().tasks().getLast())));
     }
 
@@ -58,7 +62,7 @@ final class WaitWords {
             return new Waiting(Gate.PREPARATION, "is being prepared" + on + why);
         }
         if (seen == TaskState.TASK_STATE_READY) {
-            return crashLoop(slot).orElseGet(() -> waitsForOther(slot.slot(), task)
+            return crashLoop(slot).or(() -> shutdownDelay(slot.slot())).orElseGet(() -> waitsForOther(slot.slot(), task)
                     .map(other -> new Waiting(Gate.OLD_TASK, "is prepared" + on + ", " + other))
                     .orElseGet(() -> new Waiting(Gate.START, "is prepared" + on + ", about to start")));
         }
@@ -70,6 +74,18 @@ final class WaitWords {
         return slot.goodAt(task) > nowMillis
                 ? Waiting.until(Gate.MIN_HEALTHY, "runs" + on + ", min-healthy", slot.goodAt(task), nowMillis)
                 : new Waiting(Gate.MIN_HEALTHY, "runs" + on);
+    }
+
+    private Optional<Waiting> shutdownDelay(Slot slot) {
+        for (Task task : slot.tasks()) {
+            long end = delays.endMillis(task).orElse(0);
+            if (end > nowMillis) {
+                return Optional.of(Waiting.until(Gate.OLD_TASK,
+                        "keeps its old task serving on " + nodeName(task.getNodeId()) + ", shutdown-delay", end,
+                        nowMillis));
+            }
+        }
+        return Optional.empty();
     }
 
     private Optional<String> waitsForOther(Slot slot, Task task) {

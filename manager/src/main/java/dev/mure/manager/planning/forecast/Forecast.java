@@ -3,6 +3,7 @@ package dev.mure.manager.planning.forecast;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
@@ -23,9 +24,10 @@ import java.util.function.BooleanSupplier;
  * @param blockers what keeps slots from being replaced, one line each
  * @param slotsLeftOut slots that would be replaced after those of the waves, if it was not followed to its end
  * @param slotsStaying slots that are not begun when it pauses after the steps that were asked for; the duration is until then
+ * @param shutdownDelayMillis how long old tasks would keep serving; 0 if none would. The duration lasts until they have stopped
  */
 public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durationMillis, List<String> blockers,
-        int slotsLeftOut, int slotsStaying) {
+        int slotsLeftOut, int slotsStaying, long shutdownDelayMillis) {
 
     /** More decisions than that belong to a service so large that nobody reads the rest. */
     private static final int MAX_STEPS = 100_000;
@@ -74,7 +76,7 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         return cluster.state()
                 .service(serviceId)
                 .map(wanted -> follow(state, wanted, cluster, mayGoOn))
-                .orElseGet(() -> new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0, 0));
+                .orElseGet(() -> new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0, 0, 0));
     }
 
     private static Forecast follow(ClusterState before, Service wanted, VirtualCluster cluster,
@@ -99,7 +101,8 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
                 completed ? OptionalLong.of(cluster.nowMillis() - beganMillis) : OptionalLong.empty(),
                 log.blockers(cluster.state()),
                 followed ? 0 : log.notBegun(),
-                stepped ? log.notBegun() : 0);
+                stepped ? log.notBegun() : 0,
+                cluster.delayed(wanted.getId()) ? ShutdownDelay.millis(wanted) : 0);
     }
 
     /** Makes one step; returns false if the service is at rest, or if it turns back. */

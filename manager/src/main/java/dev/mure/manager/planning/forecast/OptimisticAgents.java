@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.forecast;
 
 import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.traffic.DelayedStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -13,16 +14,18 @@ import dev.mure.v1.TaskStatus;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * Agents with which everything goes well: what is to stop stops at once, and preparing and starting take half of a start each. A node
- * that is not ready does nothing.
+ * Agents with which everything goes well: what is to stop stops after its shutdown delay, and preparing and starting take half of a start
+ * each. A node that is not ready does nothing.
  */
 final class OptimisticAgents {
 
@@ -40,6 +43,7 @@ final class OptimisticAgents {
     private final ToLongFunction<String> startMillis;
     private final PriorityQueue<Motion> queue = new PriorityQueue<>();
     private final Map<String, Motion> underWay = new HashMap<>();
+    private final Set<String> delayedServices = new HashSet<>();
     private long motions;
 
     /** @param startMillis how long a start takes, by the id of the service */
@@ -49,26 +53,32 @@ final class OptimisticAgents {
 
     /** Looks at tasks whose orders or states changed, and at what waits beside them in their slots. */
     void look(ClusterState state, Collection<String> taskIds, long nowMillis) {
+        DelayedStops delays = new DelayedStops(state);
         for (String id : taskIds) {
             state.task(id)
                     .ifPresent(changed -> state.tasksOfSlot(changed.getServiceId(), changed.getSlot())
-                            .forEach(task -> consider(state, task, nowMillis)));
+                            .forEach(task -> consider(state, delays, task, nowMillis)));
         }
     }
 
     /** Looks at everything that is there. */
     void lookAtAll(ClusterState state, long nowMillis) {
-        state.tasks().forEach(task -> consider(state, task, nowMillis));
+        DelayedStops delays = new DelayedStops(state);
+        state.tasks().forEach(task -> consider(state, delays, task, nowMillis));
     }
 
-    private void consider(ClusterState state, Task task, long nowMillis) {
+    private void consider(ClusterState state, DelayedStops delays, Task task, long nowMillis) {
         Optional<TaskState> next = next(state, task);
         Motion known = underWay.get(task.getId());
         if (next.isEmpty() || (known != null && known.to() == next.get())) {
             return;
         }
-        Motion motion = new Motion(nowMillis + duration(task, next.get()), motions++, task.getId(), task.getServiceId(),
-                next.get());
+        long delayEnd = delays.endMillis(task).orElse(0);
+        if (delayEnd > nowMillis) {
+            delayedServices.add(task.getServiceId());
+        }
+        Motion motion = new Motion(Math.max(delayEnd, nowMillis + duration(task, next.get())), motions++, task.getId(),
+                task.getServiceId(), next.get());
         underWay.put(task.getId(), motion);
         queue.add(motion);
     }
@@ -114,6 +124,11 @@ final class OptimisticAgents {
     /** Whether a task of the service is on its way to another state. */
     boolean busyWith(String serviceId) {
         return underWay.values().stream().anyMatch(motion -> motion.serviceId().equals(serviceId));
+    }
+
+    /** Whether a task of the service has waited for its shutdown delay so far. */
+    boolean delayed(String serviceId) {
+        return delayedServices.contains(serviceId);
     }
 
     /** What they tell now. */

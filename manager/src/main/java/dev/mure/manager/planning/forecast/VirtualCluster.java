@@ -51,6 +51,10 @@ final class VirtualCluster {
         return agents.busyWith(serviceId);
     }
 
+    boolean delayed(String serviceId) {
+        return agents.delayed(serviceId);
+    }
+
     /** Everything that is there goes on from where it is, and the service and its tasks are looked at as a new leader does. */
     void begin(String serviceId, List<Mutation> mutations) {
         agents.lookAtAll(state, nowMillis);

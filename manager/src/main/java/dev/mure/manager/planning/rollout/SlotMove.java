@@ -215,8 +215,8 @@ final class SlotMove {
 
     /** How long the tasks that have to stop may take for it, the time included in which nodes stop passing connections on to them. */
     long graceMillis() {
-        long held =
-                serving.isEmpty() ? 0 : state.service(slot.id().serviceId()).map(HeldStops::longestMillis).orElse(0L);
+        boolean stops = !serving.isEmpty() || slot.tasks().stream().anyMatch(task -> HeldStops.isHeld(state, task));
+        long held = stops ? state.service(slot.id().serviceId()).map(HeldStops::longestMillis).orElse(0L) : 0;
         return held + serving.stream()
                 .mapToLong(task -> state.revision(task.getServiceId(), task.getRevision())
                         .map(revision -> revision.getTask().getContainer())

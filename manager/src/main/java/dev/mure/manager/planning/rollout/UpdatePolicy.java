@@ -4,6 +4,7 @@ import com.google.protobuf.Duration;
 import dev.mure.manager.planning.DisruptionBudget;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.Service;
 import dev.mure.v1.UpdateConfig;
 
@@ -11,14 +12,15 @@ import dev.mure.v1.UpdateConfig;
  * An UpdateConfig in the terms of the rules, for a service of a certain size.
  *
  * @param slots what percentages refer to
- * @param drainMillis how long an old task may go on with open connections
+ * @param drainMillis how long an old task may go on serving: its shutdown delay and its drain period
  */
 public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
 
     private static final long DEFAULT_PROGRESS_MILLIS = 10 * 60_000;
 
     public static UpdatePolicy of(Service service, UpdateConfig config, int slots) {
-        return new UpdatePolicy(config, slots, StateTime.millis(service.getEndpoint().getDrainPeriod()));
+        return new UpdatePolicy(config, slots,
+                ShutdownDelay.millis(service) + StateTime.millis(service.getEndpoint().getDrainPeriod()));
     }
 
     /** How many slots may be in work at once. */

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.traffic;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.SettledRoutes;
 import dev.mure.v1.Task;
@@ -35,16 +36,28 @@ public final class RouteSettlement {
      * @return what to write into the state; empty if nothing has changed
      */
     public Optional<SettledRoutes> look(ClusterState state, ToLongFunction<Node> taken, long nowMillis) {
+        SettledRoutes settled = new DelayedStops(state).applyTo(settle(state, taken, nowMillis), nowMillis);
+        return Optional.of(settled).filter(next -> !next.equals(HeldStops.settled(state)));
+    }
+
+    /**
+     * Returns the mutation that records the result of a look. The delays are decided again on the pending state, in which
+     * an earlier look may have released stops already.
+     */
+    public static Mutation mutation(ClusterState pending, SettledRoutes settled, long nowMillis) {
+        return Mutation.newBuilder().setSettleRoutes(new DelayedStops(pending).applyTo(settled, nowMillis)).build();
+    }
+
+    private SettledRoutes settle(ClusterState state, ToLongFunction<Node> taken, long nowMillis) {
         List<Task> held = HeldStops.in(state);
         if (held.isEmpty()) {
             confirmed.clear();
-            return Optional.empty();
+            return HeldStops.settled(state);
         }
         List<Node> nodes = state.nodes().stream().filter(TaskStates::passesOn).toList();
         long confirmedByAll = nodes.stream().mapToLong(taken).min().orElse(state.index());
         long reliable = Math.min(confirmedByAll, confirmedForLong(confirmedByAll, nowMillis));
-        SettledRoutes before = HeldStops.settled(state);
-        long index = before.getIndex();
+        long index = HeldStops.settled(state).getIndex();
         long oldestLeft = Long.MAX_VALUE;
         long leftSince = nowMillis;
         for (Task task : held) {
@@ -63,7 +76,7 @@ public final class RouteSettlement {
             nodes.stream().filter(node -> taken.applyAsLong(node) < awaited).map(Node::getId).limit(MOST_NAMED)
                     .forEach(settled::addAwaitedNodeIds);
         }
-        return Optional.of(settled.build()).filter(next -> !next.equals(before));
+        return settled.build();
     }
 
     /** Up to where all nodes had confirmed it a pause ago. */

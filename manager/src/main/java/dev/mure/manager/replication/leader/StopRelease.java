@@ -3,7 +3,6 @@ package dev.mure.manager.replication.leader;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.RouteSettlement;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.Mutation;
 import dev.mure.v1.SettledRoutes;
 import java.time.Duration;
 import java.util.List;
@@ -14,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets tasks be stopped when no node passes connections on to them any more. Only the leader is told what nodes confirm, so this is no
- * planner.
+ * Lets tasks be stopped when no node passes connections on to them any more, and their shutdown delay is over. Only the leader is
+ * told what nodes confirm, so this is no planner.
  */
 public final class StopRelease extends TermDuty {
 
@@ -51,7 +50,7 @@ public final class StopRelease extends TermDuty {
     protected void look() throws InterruptedException {
         ClusterState now = state.get();
         Optional<SettledRoutes> settled = settlement.look(now, taken::by, stateClock.getAsLong());
-        if (HeldStops.in(now).isEmpty()) {
+        if (!HeldStops.needRelease(now)) {
             rest.awaitAfter(now);
         }
         if (settled.isEmpty()) {
@@ -59,8 +58,8 @@ public final class StopRelease extends TermDuty {
         }
         taken.forgetRemovedNodes(now);
         try {
-            List<Mutation> mutations = List.of(Mutation.newBuilder().setSettleRoutes(settled.get()).build());
-            boolean _ = decisions.commit((_, _) -> new Decided<>(mutations, Optional.empty(), true), COMMIT);
+            boolean _ = decisions.commit((pending, clock) -> new Decided<>(
+                    List.of(RouteSettlement.mutation(pending, settled.get(), clock)), Optional.empty(), true), COMMIT);
             if (settled.get().getAwaitedNodeIdsCount() > 0) {
                 log.info("Tasks that are to stop wait for nodes that still pass connections on to them: {}",
                         String.join(", ", settled.get().getAwaitedNodeIdsList()));

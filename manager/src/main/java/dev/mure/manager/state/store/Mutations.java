@@ -1,6 +1,7 @@
 package dev.mure.manager.state.store;
 
 import com.google.protobuf.Message;
+import com.google.protobuf.util.Durations;
 import dev.mure.v1.AssignTask;
 import dev.mure.v1.BeginDataKey;
 import dev.mure.v1.CertificateRole;
@@ -318,7 +319,7 @@ final class Mutations {
         return changeTask(set.getTaskId(),
                 task -> !TaskStates.before(set.getState(), task.getDesired().getState()),
                 task -> {
-                    if (TaskStates.ended(set.getState()) && isReached(task)) {
+                    if (TaskStates.ended(set.getState()) && (isReached(task) || hasShutdownDelay(task))) {
                         task.setLeaving(Leaving.newBuilder()
                                 .setVersion(draft.index())
                                 .setClockMillis(draft.clockMillis())
@@ -334,6 +335,15 @@ final class Mutations {
     private boolean isReached(TaskOrBuilder task) {
         return draft.service(task.getServiceId()).filter(service -> TaskStates.called(task, service)).isPresent()
                 && draft.node(task.getNodeId()).filter(node -> TaskStates.reached(task, node)).isPresent();
+    }
+
+    /** An explicit delay also serves proxies that use host ports. Specs have one only from feature level 10 on. */
+    private boolean hasShutdownDelay(TaskOrBuilder task) {
+        return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING
+                && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+                && draft.service(task.getServiceId())
+                        .filter(service -> Durations.isPositive(service.getEndpoint().getShutdownDelay()))
+                        .isPresent();
     }
 
     /** The tasks whose agents may be told more now count as changed, and the cluster does not. */

@@ -68,6 +68,8 @@ class ServiceSpecsTest extends OpenControl {
                         "stop-grace-period: -3s cannot be negative"),
                 bad(spec -> spec.getEndpointBuilder().setDrainPeriod(seconds(-3)),
                         "drain-period: -3s cannot be negative"),
+                bad(spec -> spec.getEndpointBuilder().setShutdownDelay(seconds(-3)),
+                        "shutdown-delay: -3s cannot be negative"),
                 bad(spec -> spec.getTaskBuilder().getContainerBuilder().addEnv("NOVALUE"),
                         "env: \"NOVALUE\" is not of the form KEY=value"),
                 bad(spec -> spec.getTaskBuilder().getContainerBuilder().addEnv("=x"), "is not of the form KEY=value"),

@@ -93,6 +93,9 @@ final class UpdatePlans {
                 .setSlotsStaying(forecast.slotsStaying())
                 .setIndex(state.index());
         forecast.waves().forEach(wave -> plan.addWaves(wave(state, wave)));
+        if (forecast.shutdownDelayMillis() > 0) {
+            plan.setShutdownDelay(Durations.fromMillis(forecast.shutdownDelayMillis()));
+        }
         forecast.durationMillis().ifPresent(millis -> plan.setEstimate(Durations.fromMillis(millis)));
         return plan;
     }

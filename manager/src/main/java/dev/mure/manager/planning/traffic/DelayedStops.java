@@ -1,0 +1,64 @@
+package dev.mure.manager.planning.traffic;
+
+import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.ShutdownDelay;
+import dev.mure.v1.DelayedService;
+import dev.mure.v1.Service;
+import dev.mure.v1.SettledRoutes;
+import dev.mure.v1.Task;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+
+/**
+ * Decides which held stops stay held for their service's shutdown delay. The delay counts in state time from the moment
+ * the task left the routes, so a new leader continues it. It ends early when no other task of the service is ready:
+ * proxies then have nowhere else to go, and waiting would only prolong the outage.
+ */
+public final class DelayedStops {
+
+    private final ClusterState state;
+    private final Map<String, Long> delayByService = new HashMap<>();
+
+    /** For one state; used by one thread. */
+    public DelayedStops(ClusterState state) {
+        this.state = state;
+    }
+
+    /** State time at which the task's shutdown delay ends; empty if it has none, or its stop was released. */
+    public OptionalLong endMillis(Task task) {
+        if (!HeldStops.isHeld(state, task) || TaskFate.lost(state, task) || TaskFate.givenUp(state, task)) {
+            return OptionalLong.empty();
+        }
+        long delay = delayByService.computeIfAbsent(task.getServiceId(),
+                id -> state.service(id).map(this::delayMillis).orElse(0L));
+        return delay == 0 ? OptionalLong.empty() : OptionalLong.of(task.getLeaving().getClockMillis() + delay);
+    }
+
+    private long delayMillis(Service service) {
+        long delay = service.getRemoved() ? 0 : ShutdownDelay.millis(service);
+        return delay > 0 && state.tasksOfService(service.getId()).stream()
+                .anyMatch(task -> TaskFate.serves(state, task) && TaskStates.running(task)) ? delay : 0;
+    }
+
+    /**
+     * Returns the settled routes with the delays that are still running. Only tasks that are held now can stay held, so
+     * a released stop is never taken back.
+     */
+    public SettledRoutes applyTo(SettledRoutes settled, long nowMillis) {
+        Map<String, Long> released = new TreeMap<>();
+        for (Task task : state.leavingTasks()) {
+            long version = task.getLeaving().getVersion();
+            if (version <= settled.getIndex() && endMillis(task).orElse(0) > nowMillis) {
+                released.merge(task.getServiceId(), version - 1, Math::min);
+            }
+        }
+        SettledRoutes.Builder next = settled.toBuilder().clearDelayed();
+        released.forEach((service, index) -> next
+                .addDelayed(DelayedService.newBuilder().setServiceId(service).setReleasedIndex(index)));
+        return next.build();
+    }
+}

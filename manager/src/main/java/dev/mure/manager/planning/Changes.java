@@ -7,6 +7,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -60,7 +61,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
      * What changed from one state to a later one. A service counts as changed only if it or its rollout did, if a task or revision of it
      * was forgotten, or if it is being removed; of one where merely tasks changed only those are looked at. A task that was forgotten
      * while it took up room on a node counts as changed too, and so do the others of a forgotten one's slot: they may have waited for that. So do
-     * tasks whose service got another login. The cluster's settings concern everything.
+     * tasks whose service got another login, and held-back tasks that may have waited for a removed service. The cluster's settings concern everything.
      */
     public static Changes between(ClusterState before, StateDelta delta, ClusterState after) {
         if (delta.restored() || delta.cluster()) {
@@ -78,7 +79,32 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
             });
         }
         ServiceLogins.concerned(after, delta.objects()).map(Task::getId).forEach(tasks::add);
+        heldBackByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
         return new Changes(delta.nodes(), services, tasks, delta.objects());
+    }
+
+    /** The held-back tasks on nodes where a task of a removed service has ended, and those without a node when its revisions go. */
+    private static Stream<Task> heldBackByRemovals(ClusterState before, StateDelta delta, ClusterState after) {
+        List<String> removed = delta.services().stream().filter(id -> isRemoved(before, id) || isRemoved(after, id))
+                .toList();
+        if (removed.isEmpty()) {
+            return Stream.empty();
+        }
+        Stream<Task> placed = Stream.concat(delta.tasks().stream(), delta.forgotten().keySet().stream())
+                .flatMap(id -> before.task(id).stream())
+                .filter(task -> TaskStates.occupies(task)
+                        && after.task(task.getId()).filter(TaskStates::occupies).isEmpty()
+                        && (isRemoved(before, task.getServiceId()) || isRemoved(after, task.getServiceId())))
+                .map(Task::getNodeId)
+                .distinct()
+                .flatMap(node -> after.tasksOnNode(node).stream());
+        boolean gone = removed.stream().anyMatch(id -> after.revisionsOf(id).size() < before.revisionsOf(id).size());
+        return Stream.concat(placed, gone ? after.unassignedTasks().stream() : Stream.empty())
+                .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY);
+    }
+
+    private static boolean isRemoved(ClusterState state, String serviceId) {
+        return state.service(serviceId).filter(Service::getRemoved).isPresent();
     }
 
     private static boolean changedItself(ClusterState before, ClusterState after, String serviceId) {

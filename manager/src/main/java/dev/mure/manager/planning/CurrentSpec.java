@@ -19,6 +19,9 @@ import java.util.TreeMap;
  * differs in nothing but the placement while its node meets the current one; else dirty. A task without a node
  * is still to be placed, so there the placement counts. Specs are compared once per revision,
  * placements once per node.
+ *
+ * <p>A job's tasks belong to runs. Every revision begins a run unless it changes only the placement, and all tasks of the current run
+ * are clean.
  */
 public final class CurrentSpec {
 
@@ -45,12 +48,41 @@ public final class CurrentSpec {
     }
 
     public boolean clean(Task task) {
-        return task.getRevision() == service.getRevision()
+        return inRun(task)
                 || switch (differenceByRevision.computeIfAbsent(task.getRevision(), this::difference)) {
                     case NONE -> true;
                     case PLACEMENT -> isWellPlaced(task);
                     case ANYTHING -> false;
                 };
+    }
+
+    /** Whether the task is of the current revision or, in a job, of an earlier one of the same run. */
+    public boolean inRun(Task task) {
+        return task.getRevision() == service.getRevision()
+                || (service.hasJob() && run(state, service.getId(), task.getRevision()) == run());
+    }
+
+    /** The number of the revision that began the job's current run. */
+    public long run() {
+        return current.map(CurrentSpec::run).orElse(service.getRevision());
+    }
+
+    /** The number of the revision that began the run which a job's revision belongs to. */
+    public static long run(ClusterState state, String serviceId, long revision) {
+        return state.revision(serviceId, revision).map(CurrentSpec::run).orElse(revision);
+    }
+
+    private static long run(Revision revision) {
+        return revision.getContinuesRun() == 0 ? revision.getNumber() : revision.getContinuesRun();
+    }
+
+    /** Whether a job with this spec in place of the current one would go on with its run, provided that the image is the same. */
+    public boolean continuesRun(TaskSpec next) {
+        return service.hasJob() && spec
+                .filter(present -> !present.getPlacement().equals(next.getPlacement())
+                        && equal(present.toBuilder().setPlacement(next.getPlacement()).build(),
+                                next.toBuilder().setPlacement(next.getPlacement()).build()))
+                .isPresent();
     }
 
     private Difference difference(long number) {

@@ -4,8 +4,11 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Constraints;
 import dev.mure.v1.Node;
+import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 
 /** Which tasks have to leave their nodes although nothing is wrong with them. */
 public final class Eviction {
@@ -14,14 +17,41 @@ public final class Eviction {
 
     /**
      * Whether the task's node is to be emptied, or does not meet the constraints of the task's spec (any more), or an older agent there can't
-     * make it. A task that an update of nothing but the placement left where it is goes by the new constraints.
+     * make it. A task that an update of nothing but the placement left where it is goes by the new constraints. A job's task that may have
+     * started is not moved: it finishes where it is.
      */
     public static boolean due(ClusterState state, Task task) {
-        return !TaskStates.ended(task) && state.node(task.getNodeId())
+        if (TaskStates.ended(task)) {
+            return false;
+        }
+        if (isStartedJob(state, task)) {
+            // It would never finish under that agent. But the previous agent may have started it, so moving it may be a repeat.
+            return AgentAbility.lacking(state, task)
+                    && TaskFate.restartPolicy(state, task).getCondition() != RestartPolicy.Condition.NONE;
+        }
+        return state.node(task.getNodeId())
                 .filter(node -> node.getAvailability() == Node.Availability.DRAIN
                         || !(meets(state, task, node) || leftInPlace(state, task))
                         || AgentAbility.lacking(state, task))
                 .isPresent();
+    }
+
+    /** Whether the task belongs to a job and was told to run on a node. Its agent may have started it without having reported that yet. */
+    public static boolean isStartedJob(ClusterState state, Task task) {
+        return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !TaskFate.unassigned(task)
+                && state.service(task.getServiceId()).filter(Service::hasJob).isPresent();
+    }
+
+    /** Whether the task is a started job that stays on a node which is drained or no longer meets the job's constraints. */
+    public static boolean finishesFirst(ClusterState state, Task task) {
+        return isStartedJob(state, task) && !TaskStates.ended(task) && !due(state, task)
+                && state.node(task.getNodeId())
+                        .filter(node -> node.getAvailability() == Node.Availability.DRAIN || state
+                                .service(task.getServiceId())
+                                .flatMap(state::currentRevision)
+                                .filter(revision -> !Constraints.met(revision.getTask().getPlacement(), node))
+                                .isPresent())
+                        .isPresent();
     }
 
     private static boolean leftInPlace(ClusterState state, Task task) {

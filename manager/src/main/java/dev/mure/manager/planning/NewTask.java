@@ -21,9 +21,20 @@ public final class NewTask {
         return task;
     }
 
-    /** That of a new slot: it runs at once, unless its whole service is held. */
-    public static Task.Builder first(IdSource ids, SlotId slot, Service service) {
-        return Arrivals.isHeld(service)
+    /** A held-back task that stands in for one that never started: the restart delay goes on, and so does the row of restarts. */
+    public static Task.Builder inPlaceOf(IdSource ids, Task task, long revision) {
+        Task.Builder next = in(ids, new SlotId(task.getServiceId(), task.getSlot()), revision,
+                TaskState.TASK_STATE_READY).setPredecessorId(task.getPredecessorId()).setOnlyNodeId(task.getOnlyNodeId());
+        return task.hasRestart() ? next.setRestart(task.getRestart()) : next;
+    }
+
+    /**
+     * That of a new slot: it runs at once, unless its whole service is held.
+     *
+     * @param fenced whether a task of a removed service may still use its data; then it is held back too
+     */
+    public static Task.Builder first(IdSource ids, SlotId slot, Service service, boolean fenced) {
+        return fenced || Arrivals.isHeld(service)
                 ? heldBack(ids, slot, service.getRevision(), Optional.empty())
                 : running(ids, slot, service.getRevision());
     }

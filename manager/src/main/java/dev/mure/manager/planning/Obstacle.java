@@ -22,7 +22,9 @@ public enum Obstacle {
     /** It has no address for the task in one of its networks. */
     ADDRESS,
     /** It is about to delete a volume of that name. */
-    VOLUME;
+    VOLUME,
+    /** A task of a removed service is still stopping there on the same data. */
+    DATA_IN_USE;
 
     /** Docker's words for it. */
     public String on(int count) {
@@ -37,6 +39,7 @@ public enum Obstacle {
             case ADDRESS -> "no address left in its networks on " + nodes;
             case MAX_REPLICAS -> "max replicas per node limit exceed on " + nodes;
             case HOST_PORT -> "host-mode port already in use on " + nodes;
+            case DATA_IN_USE -> "a removed service still uses its data on " + nodes;
             case VOLUME -> "its volume is being removed from " + nodes;
         };
     }

@@ -67,7 +67,13 @@ final class ScenarioService {
         ClusterState state = leader.state();
         long next = 1 + state.revisionsOf(ID).stream().mapToLong(Revision::getNumber).max().orElse(0);
         TaskSpec.Builder spec = state.currentRevision(current()).orElseThrow().getTask().toBuilder();
-        return revision(next, change.apply(spec), current().toBuilder());
+        TaskSpec.Builder changed = change.apply(spec);
+        Mutation.Builder[] mutations = revision(next, changed, current().toBuilder());
+        CurrentSpec present = new CurrentSpec(state, current());
+        if (present.continuesRun(changed.build())) {
+            mutations[0].getPutRevisionBuilder().setContinuesRun(present.run());
+        }
+        return mutations;
     }
 
     private static Mutation.Builder[] revision(long number, TaskSpec.Builder spec, Service.Builder service) {

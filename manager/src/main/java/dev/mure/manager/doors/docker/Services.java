@@ -95,8 +95,9 @@ final class Services {
         Document document = ServiceDocument.of(shown.build(), networks);
         document.object("Spec").object("TaskTemplate").object("ContainerSpec").put("Isolation", "default");
         if (service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob()) {
+            long run = service.getJobRun() == 0 ? service.getRevision() : service.getJobRun();
             document.put("JobStatus", new Document()
-                    .put("JobIteration", new Document().put("Index", service.getRevision()))
+                    .put("JobIteration", new Document().put("Index", run))
                     .put("LastExecution", DockerText.of(service.getMeta().getUpdatedAt())));
         }
         return document;

@@ -189,7 +189,8 @@ final class Tasks {
         }
         document.put("Status", status(view)).put("DesiredState", desired(task, job));
         if (job) {
-            document.put("JobIteration", new Document().put("Index", task.getRevision()));
+            long run = view.getJobRun() == 0 ? task.getRevision() : view.getJobRun();
+            document.put("JobIteration", new Document().put("Index", run));
         }
         if (task.getAddressesCount() > 0) {
             document.put("NetworksAttachments", task.getAddressesList()

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.NodeTrouble;
 import dev.mure.manager.planning.scheduler.RefusingNode;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
 import dev.mure.v1.Rollout;
@@ -115,6 +116,14 @@ sealed interface Cause {
         @Override
         public Trouble trouble() {
             return Trouble.DATA_ELSEWHERE;
+        }
+    }
+
+    /** A task waits on its node until a task of a removed service has stopped using its data. */
+    record DataInUse(Task task, RemovalFence.Blocker blocker) implements Cause {
+        @Override
+        public Trouble trouble() {
+            return Trouble.DATA_IN_USE;
         }
     }
 

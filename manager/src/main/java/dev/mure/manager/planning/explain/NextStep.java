@@ -53,6 +53,8 @@ final class NextStep {
         }
     }
 
+    private static final Step AWAIT_REMOVAL =
+            new Step("wait: the old task is killed when its stop grace period is over", "");
     private static final String NODE_LABEL = "node.labels.";
     private static final String ADD_NODE = "mure swarm join-token worker";
     private static final String CPU_LIMIT = "resources.limits.nano_cpus";
@@ -104,6 +106,7 @@ final class NextStep {
                     .orElseGet(() -> new Step("if the data there is not needed any more, let it start elsewhere",
                             "mure volume release " + volume(task))
                             .by(Action.Kind.RELEASE_VOLUME, volume(task), volume(task)));
+            case Cause.DataInUse _ -> AWAIT_REMOVAL;
             case Cause.NodeAway(Task task) -> state.node(task.getNodeId())
                     .flatMap(node -> NodeTrouble.of(node).map(why -> repair(node, why)))
                     .orElseGet(() -> new Step("wait", ""));
@@ -196,6 +199,7 @@ final class NextStep {
                     "mure service update --replicas-max-per-node "
                             + (spec(unplaced.task()).getPlacement().getMaxReplicas() + 1) + ' ' + service.getName());
             case PORT_TAKEN -> ports.forUnplaced(service, unplaced.task(), suitable);
+            case DATA_IN_USE -> AWAIT_REMOVAL;
             case VOLUME_BEING_REMOVED -> new Step("wait until the volume is removed", "mure volume ls");
             default -> new Step("add a node", ADD_NODE);
         };

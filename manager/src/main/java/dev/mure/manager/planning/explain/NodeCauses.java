@@ -2,6 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.DisruptionBudget;
+import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.MeshNodes;
 import dev.mure.manager.planning.NodeTrouble;
 import dev.mure.manager.planning.RolloutStates;
@@ -111,6 +112,9 @@ final class NodeCauses {
         }
         if (!TaskStates.wanted(task)) {
             return new Cause.Staying(task, "is stopping", Optional.empty());
+        }
+        if (Eviction.finishesFirst(state, task)) {
+            return new Cause.Staying(task, "is a running job: the drain waits for it to finish", Optional.empty());
         }
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
         Optional<Task> successor = slot.others(task).stream().filter(other -> TaskFate.holds(state, other)).findFirst();

@@ -46,6 +46,7 @@ final class Origins {
                     .min(Timestamps.comparator());
             case Cause.AvoidedNode(var _, var _, Task failed) -> Optional.of(failed.getStatus().getAt());
             case Cause.Unplaced(var _, Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
+            case Cause.DataInUse(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
             case Cause.DataAway(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
             case Cause.Failed failed -> Optional.of(firstOfRow(failed.task(), failed.inARow()).getStatus().getAt());
             case Cause.GivenUp(Task task) -> Optional.of(task.getStatus().getAt());

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.scheduler.RefusingNode;
 import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.scheduler.Shortage;
 import dev.mure.manager.planning.storage.DataLocator;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Constraints;
@@ -43,6 +44,7 @@ final class SlotCauses {
     private final ClusterState state;
     private final long nowMillis;
     private final DataLocator data;
+    private final RemovalFence fence;
     private final TaskTrouble troubles;
     /** Looks at all nodes, so it is made only if a task waits. */
     private final Supplier<Function<Task, List<RefusingNode>>> refusing;
@@ -53,6 +55,7 @@ final class SlotCauses {
         this.state = state;
         this.nowMillis = nowMillis;
         this.data = new DataLocator(state);
+        this.fence = new RemovalFence(state);
         this.troubles = new TaskTrouble(state);
         this.refusing = new Supplier<>() {
             private Optional<Function<Task, List<RefusingNode>>> made = Optional.empty();
@@ -89,6 +92,10 @@ final class SlotCauses {
         }
         if (TaskFate.waitsForRegistry(task)) {
             return Optional.of(new Cause.Failed(FailureWords.of(task), task, 0, 0));
+        }
+        Optional<Cause> fenced = fence.blockerOf(task).map(blocker -> new Cause.DataInUse(task, blocker));
+        if (fenced.isPresent()) {
+            return fenced;
         }
         Optional<Task> before = failedBefore(state, task);
         if (TaskStates.running(task)) {
@@ -177,6 +184,9 @@ final class SlotCauses {
         }
         if (suitable.stream().anyMatch(node -> node.obstacle() == Obstacle.VOLUME)) {
             return Trouble.VOLUME_BEING_REMOVED;
+        }
+        if (suitable.stream().anyMatch(node -> node.obstacle() == Obstacle.DATA_IN_USE)) {
+            return Trouble.DATA_IN_USE;
         }
         List<Shortage> shortages = suitable.stream().flatMap(node -> node.shortages().stream()).toList();
         return shortages.stream().map(Shortage::resource).max(Comparator.naturalOrder())

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.planning.scheduler.ClusterRoom;
 import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.KnownPorts;
 import dev.mure.manager.state.store.ClusterState;
@@ -34,11 +35,13 @@ public final class TaskTrouble {
     static final String FORGOTTEN = "why it ended is not known any more: the task history limit is 1";
 
     private final ClusterState state;
+    private final RemovalFence fence;
     /** Ids of nodes by service and revision. */
     private final Map<String, Set<String>> avoided = new HashMap<>();
 
     public TaskTrouble(ClusterState state) {
         this.state = state;
+        this.fence = new RemovalFence(state);
     }
 
     /** Empty if there is nothing to add to the task's own error. */
@@ -101,10 +104,19 @@ public final class TaskTrouble {
         if (task.getStatus().getState() == TaskState.TASK_STATE_READY && Arrivals.isHeld(state, task)) {
             return "starts when 'mure import' has stopped the task of Docker Swarm";
         }
+        Optional<String> fenced = waitsForData(task);
+        if (fenced.isPresent() && task.getStatus().getError().isEmpty()) {
+            return fenced.get();
+        }
         boolean waits = task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY;
         return waits && task.getStatus().getError().isEmpty()
                 ? state.task(task.getPredecessorId()).map(TaskTrouble::end).orElse(FORGOTTEN)
                 : "";
+    }
+
+    /** For example {@code waits for its data: db.1 of a removed service is still stopping on volume pg}. */
+    Optional<String> waitsForData(Task task) {
+        return fence.blockerOf(task).map(blocker -> "waits for its data: " + fence.describe(blocker));
     }
 
     /** It ran there before its service got published ports. */

@@ -30,7 +30,7 @@ final class Urgencies {
                 default -> Urgency.URGENCY_NOTE;
             };
             case Cause.Remains _ -> Urgency.URGENCY_WAITS;
-            case Cause.AvoidedNode _,Cause.Slow _ -> Urgency.URGENCY_NOTE;
+            case Cause.AvoidedNode _,Cause.Slow _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
             case Cause.Leaderless _,Cause.RootOutOfTime _,Cause.SilentManager _,Cause.Detour _ ->
                     Urgency.URGENCY_BROKEN;
             case Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.Nowhere _ -> Urgency.URGENCY_BROKEN;

@@ -88,6 +88,7 @@ final class Wording {
                     "avoided by " + service.getName() + " for a while: it fails there again and again";
             case Cause.Unplaced(Trouble _, Task task, var _) -> task.getStatus().getError();
             case Cause.DataAway(Task task, var _) -> task.getStatus().getError();
+            case Cause.DataInUse(Task task, var _) -> troubles.waitsForData(task).orElseThrow();
             case Cause.NodeAway(Task task) -> troubles.of(task);
             case Cause.Failed(Trouble _, Task task, int inARow, long _) -> TaskTrouble.end(task).isEmpty()
                     ? task.getStatus().getError().isEmpty() ? TaskTrouble.FORGOTTEN : task.getStatus().getError()
@@ -120,6 +121,7 @@ final class Wording {
         return switch (cause) {
             case Cause.Leaderless _,Cause.SilentManager _,Cause.Detour _,Cause.Nowhere _,Cause.DataAway _,Cause.NodeAway _,Cause.Slow _ ->
                     List.of();
+            case Cause.DataInUse(Task _, var blocker) -> List.of(remaining(blocker.task()));
             case Cause.ClosedNode(Node node, NodeTrouble _) -> bound(node);
             case Cause.ClosedPort(var _, var port) -> port.nodes().size() == 1
                     ? List.of()
@@ -192,6 +194,7 @@ final class Wording {
             case NOT_AVAILABLE -> NodeTrouble.of(node).map(NodeTrouble::words).orElse("not available");
             case OLDER_AGENT -> "its agent is older: " + version(node);
             case VOLUME -> "a volume of that name is being removed there";
+            case DATA_IN_USE -> "a task of a removed service is still stopping on its data there";
             case MAX_REPLICAS -> "it has as many tasks of the service as it may have";
             case CONSTRAINTS, UNSUPPORTED, HOST_PORT, NETWORK, ADDRESS -> String.join("; ", refusing.reasons());
         };

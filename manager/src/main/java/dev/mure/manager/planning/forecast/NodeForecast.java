@@ -18,7 +18,8 @@ import java.util.function.BooleanSupplier;
 /**
  * What would become of the tasks that have to leave a node, if nothing went wrong.
  *
- * @param durationMillis time until the last one that can leave has, and its successor runs; empty if it was not followed to its end
+ * @param durationMillis time until the last one that can leave has, and its successor runs; empty if it was not followed to its end, or
+ * if it depends on how long a job runs
  */
 public record NodeForecast(List<Departure> departures, OptionalLong durationMillis) {
 
@@ -52,11 +53,14 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
             BooleanSupplier mayGoOn) {
         VirtualCluster cluster = new VirtualCluster(state, nowMillis);
         cluster.beginAt(nodeId, update);
+        ClusterState updated = cluster.state();
         List<Task> leaving = state.tasksOnNode(nodeId)
                 .stream()
-                .filter(task -> TaskFate.serves(state, task) && Eviction.due(cluster.state(), task))
+                .filter(task -> TaskFate.serves(state, task)
+                        && (Eviction.due(updated, task) || Eviction.finishesFirst(updated, task)))
                 .toList();
         List<Task> open = new ArrayList<>(leaving);
+        boolean waitsForJob = open.removeIf(task -> Eviction.finishesFirst(updated, task));
         long lastMillis = nowMillis;
         boolean followed = true;
         while (followed && !open.isEmpty() && cluster.nowMillis() - lastMillis < STANDSTILL_MILLIS && cluster.step()) {
@@ -68,7 +72,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         ClusterState end = cluster.state();
         return followed
                 ? new NodeForecast(leaving.stream().map(task -> departure(end, task)).toList(),
-                        OptionalLong.of(lastMillis - nowMillis))
+                        waitsForJob ? OptionalLong.empty() : OptionalLong.of(lastMillis - nowMillis))
                 : new NodeForecast(leaving.stream().map(task -> soFar(end, task)).toList(), OptionalLong.empty());
     }
 
@@ -76,7 +80,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
     private static Departure soFar(ClusterState state, Task task) {
         Departure found = departure(state, task);
         List<Task> successors = successors(state, task);
-        return found.isDone() || refusal(successors).isPresent()
+        return found.isDone() || found.fate() == Fate.FINISHES || refusal(successors).isPresent()
                 ? found
                 : successors.stream()
                         .filter(next -> !TaskFate.unassigned(next))
@@ -87,6 +91,9 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
 
     /** If it stayed as it is in that state. */
     private static Departure departure(ClusterState state, Task task) {
+        if (Eviction.finishesFirst(state, task)) {
+            return new Departure(task, Fate.FINISHES, "", "");
+        }
         List<Task> successors = successors(state, task);
         Optional<String> refusal = refusal(successors);
         if (state.task(task.getId()).filter(TaskStates::live).isPresent()) {

@@ -16,6 +16,7 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterRoom;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Node;
@@ -92,6 +93,7 @@ final class EvictionPlanner implements Planner {
         private final long nowMillis;
         private final Plan.Draft plan;
         private final DataLocator data;
+        private final RemovalFence fence;
 
         Evictions(ClusterState state, Service service, long nowMillis, Plan.Draft plan) {
             this.state = state;
@@ -101,6 +103,7 @@ final class EvictionPlanner implements Planner {
             this.nowMillis = nowMillis;
             this.plan = plan;
             this.data = new DataLocator(state);
+            this.fence = new RemovalFence(state);
         }
 
         void go() {
@@ -176,7 +179,7 @@ final class EvictionPlanner implements Planner {
             }
             boolean ready = !TaskStates.before(successor.getStatus().getState(), TaskState.TASK_STATE_READY);
             return (ready || waitsForNode(successor, old)) && slot.nothingStops(state)
-                    && (left > 0 || !TaskStates.running(old));
+                    && fence.blockerOf(successor).isEmpty() && (left > 0 || !TaskStates.running(old));
         }
 
         /** Its data is on the node that is to be emptied: it can be prepared only when that is taken into use again. */
@@ -240,18 +243,12 @@ final class EvictionPlanner implements Planner {
                             .isPresent();
         }
 
-        /** Its delay goes on, and so does its row of restarts. */
         private boolean prepareElsewhere(Slot slot) {
             boolean moved = false;
             for (Task task : slot.wanted()) {
                 boolean prepared = task.getDesired().getState() == TaskState.TASK_STATE_READY;
                 if (prepared && TaskFate.holds(state, task) && Eviction.due(state, task)) {
-                    Task.Builder next = NewTask.heldBack(ids, slot.id(), task.getRevision(), Optional.empty())
-                            .setPredecessorId(task.getPredecessorId());
-                    if (task.hasRestart()) {
-                        next.setRestart(task.getRestart());
-                    }
-                    plan.create(next.build());
+                    plan.create(NewTask.inPlaceOf(ids, task, task.getRevision()).build());
                     plan.takeBack(task);
                     moved = true;
                 }

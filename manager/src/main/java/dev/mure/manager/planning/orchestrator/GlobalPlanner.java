@@ -1,6 +1,8 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.Plan;
@@ -8,6 +10,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Constraints;
@@ -17,6 +20,7 @@ import dev.mure.v1.Placement;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +31,7 @@ import java.util.stream.Collectors;
 /**
  * Keeps one slot of a global service on each node that may have it. A slot belongs to its node; it is only
  * made and removed here, what runs in it is the business of rollout and restart, so a node event never moves a task past the limits
- * of an update. Where a node is down its slot stays: nothing could take its place.
+ * of an update. Where a node is down its slot stays: nothing could take its place. So does that of a job that has started.
  */
 public final class GlobalPlanner implements Planner {
 
@@ -42,13 +46,21 @@ public final class GlobalPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Draft plan = new Plan.Draft();
-        List<Service> services = changed.nodes().isEmpty() ? changed.servicesIn(state) : List.copyOf(state.services());
-        for (Service service : services) {
+        for (Service service : toLookAt(state, changed)) {
             if (!service.getRemoved() && service.hasGlobal()) {
                 reconcile(state, service, plan);
             }
         }
         return plan.build();
+    }
+
+    /** A job's slot on a drained node may have to go when its task ends. */
+    private static Collection<Service> toLookAt(ClusterState state, Changes changed) {
+        return changed.nodes().isEmpty()
+                ? changed.concernedServicesIn(state).stream()
+                        .filter(service -> service.hasJob() || changed.services().contains(service.getId()))
+                        .toList()
+                : state.services();
     }
 
     private void reconcile(ClusterState state, Service service, Plan.Draft plan) {
@@ -63,7 +75,7 @@ public final class GlobalPlanner implements Planner {
             String nodeId = slot.tasks().getLast().getOnlyNodeId();
             return !slot.equals(byNode.get(nodeId))
                     || (state.node(nodeId).filter(node -> mayKeep(placement, node)).isEmpty()
-                            && !isRemembered(service, slot));
+                            && !staysForJob(state, service, slot));
         }).toList();
         List<Node> without = state.nodes().stream()
                 .filter(node -> !byNode.containsKey(node.getId()) && mayGet(placement, node))
@@ -77,6 +89,7 @@ public final class GlobalPlanner implements Planner {
 
     private void fill(ClusterState state, Service service, List<Node> nodes, Plan.Draft plan) {
         Set<Integer> taken = Slot.allOf(state, service.getId()).stream().map(Slot::number).collect(Collectors.toSet());
+        boolean fenced = !nodes.isEmpty() && new RemovalFence(state).mayBlock(service);
         int number = 1;
         for (Node node : nodes) {
             Optional<Task> leaving = leaving(state, service, node);
@@ -88,7 +101,7 @@ public final class GlobalPlanner implements Planner {
             while (!taken.add(number)) {
                 number++;
             }
-            plan.create(NewTask.first(ids, new SlotId(service.getId(), number), service)
+            plan.create(NewTask.first(ids, new SlotId(service.getId(), number), service, fenced)
                     .setOnlyNodeId(node.getId())
                     .build());
         }
@@ -103,10 +116,16 @@ public final class GlobalPlanner implements Planner {
                 .reduce((older, newer) -> newer);
     }
 
-    /** A job that has done its work on a node does it there again only when it is run anew. */
-    private static boolean isRemembered(Service service, Slot slot) {
-        return service.hasJob() && slot.wanted().isEmpty()
-                && slot.tasks().stream().anyMatch(task -> task.getRevision() == service.getRevision());
+    /** A job that has started on a node finishes there, and its slot then records that it is not to run there again in this run. */
+    private static boolean staysForJob(ClusterState state, Service service, Slot slot) {
+        if (!service.hasJob()) {
+            return false;
+        }
+        CurrentSpec current = new CurrentSpec(state, service);
+        return slot.wanted().isEmpty()
+                ? slot.tasks().stream().anyMatch(current::inRun)
+                : slot.wanted().stream().anyMatch(task -> current.inRun(task) && Eviction.isStartedJob(state, task)
+                        && (TaskStates.ended(task) || state.node(task.getNodeId()).isPresent()));
     }
 
     /** Whether it gets a slot anywhere. */

@@ -1,6 +1,8 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.Plan;
@@ -9,6 +11,7 @@ import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
@@ -22,7 +25,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Runs jobs: each of their slots once for each revision, and no more at a time than is asked for. Runs of an earlier revision are ended
+ * Runs jobs: each of their slots once per run ({@link CurrentSpec#inRun}), and no more at a time than is asked for. Tasks of an earlier run are stopped
  * first. What failed or was lost is the business of the restart policy, as with any service, and keeps its place meanwhile.
  */
 final class JobPlanner implements Planner {
@@ -47,22 +50,27 @@ final class JobPlanner implements Planner {
     }
 
     private void reconcile(ClusterState state, Service service, Plan.Draft plan) {
+        CurrentSpec current = new CurrentSpec(state, service);
         List<Slot> slots = new ArrayList<>(Slot.existingOf(state, service.getId()));
         if (service.hasReplicated()) {
-            List<Slot> surplus = surplus(slots, service);
+            List<Slot> surplus = surplus(slots, service, current);
             surplus.forEach(plan::remove);
             slots.removeAll(surplus);
         }
         slots.stream()
                 .flatMap(slot -> slot.wanted().stream())
-                .filter(task -> task.getRevision() != service.getRevision())
+                .filter(task -> !current.inRun(task))
                 .forEach(task -> plan.desire(task, TaskState.TASK_STATE_SHUTDOWN));
-        slots.stream().filter(slot -> isDone(state, slot, service)).forEach(slot -> endRepeats(slot, plan));
-        long atWork = slots.stream()
-                .filter(slot -> slot.wanted().stream().anyMatch(task -> task.getRevision() == service.getRevision()))
-                .count();
+        for (Slot slot : slots) {
+            if (isDone(state, slot, current)) {
+                endRepeats(slot, plan);
+            } else {
+                placeAgain(state, slot, current, plan);
+            }
+        }
+        long atWork = slots.stream().filter(slot -> slot.wanted().stream().anyMatch(current::inRun)).count();
         long free = service.hasGlobal() ? mostAtOnce : service.getJob().getMaxConcurrent() - atWork;
-        List<Slot> waiting = slots.stream().filter(slot -> !hasBegun(slot, service)).toList();
+        List<Slot> waiting = slots.stream().filter(slot -> !hasBegun(slot, current)).toList();
         List<Task> begun = new ArrayList<>();
         waiting.stream().limit(Math.clamp(free, 0, mostAtOnce)).forEach(slot -> begun.add(NewTask
                 .heldBack(ids, slot.id(), service.getRevision(), slot.last()).build()));
@@ -75,10 +83,10 @@ final class JobPlanner implements Planner {
         }
     }
 
-    private static boolean isDone(ClusterState state, Slot slot, Service service) {
+    private static boolean isDone(ClusterState state, Slot slot, CurrentSpec current) {
         return slot.tasks()
                 .stream()
-                .anyMatch(task -> task.getRevision() == service.getRevision()
+                .anyMatch(task -> current.inRun(task)
                         && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE
                         && TaskFate.accomplished(state, task));
     }
@@ -94,17 +102,34 @@ final class JobPlanner implements Planner {
         }
     }
 
-    private static boolean hasBegun(Slot slot, Service service) {
-        return slot.tasks().stream().anyMatch(task -> task.getRevision() == service.getRevision());
+    /** After a change of the placement, replaces the tasks that can't have started by one that follows the new placement. */
+    private void placeAgain(ClusterState state, Slot slot, CurrentSpec current, Plan.Draft plan) {
+        List<Task> outdated = slot.wanted().stream()
+                .filter(task -> task.getRevision() != current.revision() && current.inRun(task)
+                        && TaskFate.holds(state, task) && !Eviction.isStartedJob(state, task))
+                .toList();
+        if (outdated.isEmpty()) {
+            return;
+        }
+        // A plan that was cut may have created it already.
+        if (slot.wanted().stream()
+                .noneMatch(task -> task.getRevision() == current.revision() && TaskFate.holds(state, task))) {
+            plan.create(NewTask.inPlaceOf(ids, outdated.getLast(), current.revision()).build());
+        }
+        outdated.forEach(task -> plan.desire(task, TaskState.TASK_STATE_REMOVE));
+    }
+
+    private static boolean hasBegun(Slot slot, CurrentSpec current) {
+        return slot.tasks().stream().anyMatch(current::inRun);
     }
 
     /** What has done its work counts, however few are wanted now: the others go first. */
-    private static List<Slot> surplus(List<Slot> slots, Service service) {
+    private static List<Slot> surplus(List<Slot> slots, Service service, CurrentSpec current) {
         int surplus = slots.size() - service.getReplicated().getReplicas();
         return surplus <= 0
                 ? List.of()
                 : slots.stream()
-                        .sorted(Comparator.comparing((Slot slot) -> slot.wanted().isEmpty() && hasBegun(slot, service))
+                        .sorted(Comparator.comparing((Slot slot) -> slot.wanted().isEmpty() && hasBegun(slot, current))
                                 .thenComparing(Comparator.comparingInt(Slot::number).reversed()))
                         .limit(surplus)
                         .toList();
@@ -115,6 +140,7 @@ final class JobPlanner implements Planner {
         List<Task> tasks = new ArrayList<>();
         Set<Integer> taken = slots.stream().map(Slot::number).collect(Collectors.toSet());
         int missing = Math.min(most, service.getReplicated().getReplicas() - slots.size());
+        boolean fenced = missing > 0 && new RemovalFence(state).mayBlock(service);
         for (int number = 1; tasks.size() < missing; number++) {
             if (!taken.contains(number)) {
                 SlotId id = new SlotId(service.getId(), number);
@@ -122,7 +148,7 @@ final class JobPlanner implements Planner {
                         .reduce((older, newer) -> newer);
                 tasks.add((leaving.isPresent()
                         ? NewTask.heldBack(ids, id, service.getRevision(), leaving)
-                        : NewTask.first(ids, id, service)).build());
+                        : NewTask.first(ids, id, service, fenced)).build());
             }
         }
         return tasks;

@@ -8,6 +8,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
@@ -60,16 +61,17 @@ final class ReplicatedPlanner implements Planner {
     private void scaleUp(ClusterState state, Service service, List<Slot> slots, int replicas, Plan.Draft plan) {
         Set<Integer> taken = slots.stream().map(Slot::number).collect(Collectors.toSet());
         int missing = replicas - slots.size();
+        boolean fenced = new RemovalFence(state).mayBlock(service);
         for (int number = 1; missing > 0; number++) {
             if (!taken.contains(number)) {
-                plan.create(firstTask(state, service, new SlotId(service.getId(), number)));
+                plan.create(firstTask(state, service, new SlotId(service.getId(), number), fenced));
                 missing--;
             }
         }
     }
 
     /** A number that was given up may still have a task that is stopping, or was lost with its node: then the new one waits for its end. */
-    private Task firstTask(ClusterState state, Service service, SlotId id) {
+    private Task firstTask(ClusterState state, Service service, SlotId id, boolean fenced) {
         Optional<Task> leaving = Slot.of(state, id)
                 .tasks()
                 .stream()
@@ -77,6 +79,6 @@ final class ReplicatedPlanner implements Planner {
                 .reduce((older, newer) -> newer);
         return leaving.isPresent()
                 ? NewTask.heldBack(ids, id, service.getRevision(), leaving).build()
-                : NewTask.first(ids, id, service).build();
+                : NewTask.first(ids, id, service, fenced).build();
     }
 }

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
@@ -22,7 +23,8 @@ import java.util.TreeMap;
 /**
  * The one gate through which a task that is held back (desired READY) may start: its restart delay is over, no other task holds the
  * slot, and everything else in the slot has ended or is on a node that is down. There is no time after which the gate opens anyway
- * (unlike SwarmKit), so a slot never runs twice because of us.
+ * (unlike SwarmKit), so a slot never runs twice because of us. Nor does a task start on data that a removed service still uses
+ * ({@link RemovalFence}).
  *
  * <p>What was lost with its node may still run there and be back any moment. So a successor is let start only when it is prepared, and the old one
  * is told to stop in the same step; until then whichever can run first does. One that only that node can have waits for it.
@@ -35,11 +37,13 @@ final class StartPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Draft plan = new Plan.Draft();
+        RemovalFence fence = new RemovalFence(state);
         for (Slot slot : toLookAt(state, changed)) {
             slot.tasks()
                     .stream()
                     .filter(task -> heldBack(state, task))
                     .reduce((older, newer) -> newer)
+                    .filter(task -> !fence.holdsBack(task))
                     .ifPresent(task -> letStart(state, slot, task, nowMillis, plan));
         }
         return plan.build();

@@ -44,8 +44,8 @@ final class Progress {
     }
 
     /**
-     * Stops the clock of slots that can't be moved at the moment, because the node that they are bound to takes no tasks, or a registry
-     * gives no images; starts it anew for those that can be again.
+     * Stops the clock of slots that can't be moved at the moment, because the node that they are bound to takes no tasks, a registry
+     * gives no images, or a removed service still uses their data; starts it anew for those that can be again.
      */
     void suspend(Set<Integer> movable, long deadlineMillis) {
         for (SlotProgress.Builder slot : slots.values()) {

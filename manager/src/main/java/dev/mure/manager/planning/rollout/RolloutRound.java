@@ -10,6 +10,7 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterRoom;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.PauseCause;
@@ -41,6 +42,7 @@ final class RolloutRound {
     private final List<Slot> slots;
     private final UpdatePolicy policy;
     private final SlotOrder order;
+    private final RemovalFence fence;
     private final IdSource ids;
     private final long nowMillis;
 
@@ -52,6 +54,7 @@ final class RolloutRound {
         this.slots = slots;
         this.policy = UpdatePolicy.of(service, config, slots.size());
         this.order = new SlotOrder(state, service, config.getOrder());
+        this.fence = new RemovalFence(state);
         this.ids = ids;
         this.nowMillis = nowMillis;
     }
@@ -64,7 +67,8 @@ final class RolloutRound {
         Progress progress = new Progress(known);
         progress.retain(slots.stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
         progress.suspend(
-                moves.stream().filter(move -> !move.waitsForRegistry()).map(SlotMove::number)
+                moves.stream().filter(move -> !move.waitsForRegistry() && waitsForData(move).isEmpty())
+                        .map(SlotMove::number)
                         .collect(Collectors.toSet()),
                 nowMillis + policy.startDeadlineMillis() + policy.minHealthyMillis());
         takeOver(progress);
@@ -163,14 +167,20 @@ final class RolloutRound {
                 .filter(move -> move.dirty() || progress.inWork(move.number()))
                 .filter(move -> progress.of(move.number()).isPresent())
                 .findFirst()
-                .flatMap(move -> move.successor()
-                        .map(task -> task.getStatus().getError().isEmpty()
-                                ? task.getStatus().getMessage()
-                                : task.getStatus().getError())
+                .flatMap(move -> waitsForData(move)
+                        .or(() -> move.successor()
+                                .map(task -> task.getStatus().getError().isEmpty()
+                                        ? task.getStatus().getMessage()
+                                        : task.getStatus().getError()))
                         .or(() -> Optional.of(progress.rollout().getFailure().getError()))
                         .filter(text -> !text.isEmpty())
                         .map(text -> "slot " + move.number() + ": " + text))
                 .orElse("");
+    }
+
+    /** Why the new task can't start, if a task of a removed service still uses its data. The old task serves meanwhile. */
+    private Optional<String> waitsForData(SlotMove move) {
+        return move.successor().flatMap(fence::blockerOf).map(fence::describe);
     }
 
     // ---- slots in work
@@ -227,7 +237,8 @@ final class RolloutRound {
     private boolean swap(SlotMove move, boolean goesOn, boolean mayStop, SlotProgress.Builder slot,
             Plan.Draft plan) {
         // An old task whose node was lost may be back beside a new one that has taken over meanwhile.
-        boolean swap = slot.getGood() || (goesOn && move.readyToSwap() && (mayStop || !move.running()));
+        boolean swap = slot.getGood() || (goesOn && move.readyToSwap() && waitsForData(move).isEmpty()
+                && (mayStop || !move.running()));
         boolean stops = false;
         if (swap && !move.serving().isEmpty()) {
             slot.setDeadlineClockMillis(deadline(move));
@@ -254,7 +265,7 @@ final class RolloutRound {
                 create(move, plan);
             }
         } else if (successor.getDesired().getState() == TaskState.TASK_STATE_READY && mayDouble
-                && move.readyToRunBeside()) {
+                && move.readyToRunBeside() && !fence.holdsBack(successor)) {
             if (ClusterRoom.hasRoomBeside(state, successor)) {
                 plan.desire(successor, TaskState.TASK_STATE_RUNNING);
                 return true;

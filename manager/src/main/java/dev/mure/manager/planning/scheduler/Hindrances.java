@@ -65,7 +65,7 @@ final class Hindrances {
                             .stream())
                     .toList();
             case NETWORK, ADDRESS -> room.networkTroubles(needs);
-            case OLDER_AGENT, VOLUME, MAX_REPLICAS -> List.of();
+            case OLDER_AGENT, VOLUME, DATA_IN_USE, MAX_REPLICAS -> List.of();
         };
         return new RefusingNode(node, obstacle, room.lastingObstacle(needs), reasons, shortages);
     }

@@ -3,9 +3,11 @@ package dev.mure.manager.planning.scheduler;
 import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.planning.Obstacle;
 import dev.mure.manager.planning.scheduler.NodeGroups.Crowds;
+import dev.mure.manager.planning.storage.DataClaim;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.DataNodes;
 import dev.mure.manager.planning.storage.DataTrouble;
+import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.Demand;
 import dev.mure.manager.state.store.TaskStates;
@@ -48,6 +50,7 @@ final class Spread {
     private final Set<Kind> withoutNode = new HashSet<>();
     private final Map<Kind, String> reasons = new HashMap<>();
     private final DataLocator data;
+    private final RemovalFence fence;
     /** By task, as it was last looked at, where data binds it: what others of its service take is not unused any more. */
     private final Map<String, Kind> boundKinds = new HashMap<>();
     /** By task, where there is any. */
@@ -58,6 +61,7 @@ final class Spread {
         this.nowMillis = nowMillis;
         this.hindrances = new Hindrances(state);
         this.data = new DataLocator(state);
+        this.fence = new RemovalFence(state);
         for (Node node : ClusterRoom.candidates(state)) {
             Candidate candidate = new Candidate(candidates.size(), NodeRoom.of(state, node),
                     state.loadOn(node.getId()).live());
@@ -100,8 +104,8 @@ final class Spread {
         Kind kind = Optional.ofNullable(boundKinds.get(task.getId())).orElseGet(() -> kindOf(task));
         Map<String, Demand> takenOver = takenOverByTask.getOrDefault(task.getId(), Map.of());
         String reason = takenOver.isEmpty()
-                ? reasons.computeIfAbsent(kind, none -> reason(kind, needsOf(kind, task), takenOver))
-                : reason(kind, needsOf(kind, task), takenOver);
+                ? reasons.computeIfAbsent(kind, none -> reason(task, kind, takenOver))
+                : reason(task, kind, takenOver);
         return kind.data.only().isPresent() ? new DataTrouble(state, data).of(task, reason) : reason;
     }
 
@@ -110,7 +114,7 @@ final class Spread {
                 .map(found -> liveOfService.computeIfAbsent(task.getServiceId(), this::countByNode)[found.position])
                 .orElse(0));
         Kind kind = new Kind(task.getServiceId(), task.getRevision(), Arrivals.onlyNodeOf(state, task), nodes,
-                Needs.home(state, task));
+                Needs.home(state, task), fence.placementClaims(task));
         if (nodes.only().isPresent()) {
             boundKinds.put(task.getId(), kind);
         }
@@ -129,7 +133,7 @@ final class Spread {
         Crowds crowds = groups.computeIfAbsent(kind.anywhere(), none -> groups(task)).count(ofService,
                 Optional.ofNullable(byNode.get(home)).filter(_ -> leaving > 0).map(found -> found.position).orElse(-1));
         Optional<Ranked> best = Optional.empty();
-        for (Candidate candidate : suitable.computeIfAbsent(kind, none -> suitable(kind, wanted))) {
+        for (Candidate candidate : suitable.computeIfAbsent(kind, none -> suitable(task, kind, wanted))) {
             if (candidate.room.hasRoom(wanted, takenOver(takenOver, candidate))) {
                 boolean isHome = candidate.nodeId().equals(home);
                 int discount = isHome ? leaving : 0;
@@ -150,10 +154,19 @@ final class Spread {
                 .orElse(List.of()), candidates.stream().map(candidate -> candidate.room.node()).toList());
     }
 
-    private List<Candidate> suitable(Kind kind, Needs wanted) {
+    private List<Candidate> suitable(Task task, Kind kind, Needs wanted) {
         return allowed(kind).stream()
-                .filter(candidate -> kind.data.allows(candidate.nodeId()) && candidate.room.suits(wanted))
+                .filter(candidate -> dataObstacle(task, kind, candidate).isEmpty() && candidate.room.suits(wanted))
                 .toList();
+    }
+
+    private Optional<Obstacle> dataObstacle(Task task, Kind kind, Candidate candidate) {
+        if (!kind.data.allows(candidate.nodeId())) {
+            return Optional.of(Obstacle.VOLUME);
+        }
+        return kind.claims.isEmpty()
+                ? Optional.empty()
+                : fence.blockerOn(candidate.nodeId(), task).map(_ -> Obstacle.DATA_IN_USE);
     }
 
     private Seat take(Candidate candidate, Task task, Needs needs, Map<String, Demand> takenOver) {
@@ -165,25 +178,25 @@ final class Spread {
         return new Seat(candidate.nodeId(), addresses, candidate.room.give(task, needs));
     }
 
-    private String reason(Kind kind, Needs needs, Map<String, Demand> takenOver) {
+    private String reason(Task task, Kind kind, Map<String, Demand> takenOver) {
         Obstacles obstacles = new Obstacles();
-        List<RefusingNode> refusing = refusing(kind, needs, takenOver);
+        List<RefusingNode> refusing = refusing(task, kind, takenOver);
         refusing.forEach(node -> obstacles.add(node.obstacle()));
         return obstacles.noSuitableNode() + Hindrances.summary(refusing);
     }
 
     /** The nodes that don't take the task, by id. To be asked when nothing is placed any more. */
     List<RefusingNode> refusing(Task task) {
-        Kind kind = kindOf(task);
-        return refusing(kind, needsOf(kind, task), takenOver(task));
+        return refusing(task, kindOf(task), takenOver(task));
     }
 
-    private List<RefusingNode> refusing(Kind kind, Needs needs, Map<String, Demand> takenOver) {
+    private List<RefusingNode> refusing(Task task, Kind kind, Map<String, Demand> takenOver) {
+        Needs needs = needsOf(kind, task);
         List<RefusingNode> refusing = new ArrayList<>();
         for (Candidate candidate : allowed(kind)) {
             Demand own = takenOver(takenOver, candidate);
             candidate.room.obstacle(needs, own)
-                    .or(() -> kind.data.allows(candidate.nodeId()) ? Optional.empty() : Optional.of(Obstacle.VOLUME))
+                    .or(() -> dataObstacle(task, kind, candidate))
                     .ifPresent(found -> refusing.add(hindrances.on(candidate.room, found, needs, own)));
         }
         return refusing;
@@ -236,16 +249,17 @@ final class Spread {
     }
 
     /** Tasks that can be told apart only by their slots: what one of them can't have, none can, unless it takes over. */
-    private record Kind(String serviceId, long revision, String onlyNodeId, DataNodes data, String homeNodeId) {
+    private record Kind(String serviceId, long revision, String onlyNodeId, DataNodes data, String homeNodeId,
+            List<DataClaim> claims) {
 
         Kind withoutData() {
-            return data.equals(DataNodes.ANY)
+            return data.equals(DataNodes.ANY) && claims.isEmpty()
                     ? this
-                    : new Kind(serviceId, revision, onlyNodeId, DataNodes.ANY, homeNodeId);
+                    : new Kind(serviceId, revision, onlyNodeId, DataNodes.ANY, homeNodeId, List.of());
         }
 
         Kind anywhere() {
-            return new Kind(serviceId, revision, "", DataNodes.ANY, "");
+            return new Kind(serviceId, revision, "", DataNodes.ANY, "", List.of());
         }
     }
 

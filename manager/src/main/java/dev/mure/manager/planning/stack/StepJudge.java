@@ -146,8 +146,8 @@ public final class StepJudge {
     }
 
     private static boolean isFinished(ClusterState state, Service job, Slot slot) {
-        return slot.tasks().stream()
-                .anyMatch(task -> task.getRevision() == job.getRevision() && TaskFate.accomplished(state, task));
+        CurrentSpec current = new CurrentSpec(state, job);
+        return slot.tasks().stream().anyMatch(task -> current.inRun(task) && TaskFate.accomplished(state, task));
     }
 
     private boolean isDone(Service service, CurrentSpec current, Slot slot) {
@@ -193,8 +193,9 @@ public final class StepJudge {
             return Optional.empty();
         }
         FailureRule rule = new FailureRule(state);
+        CurrentSpec current = new CurrentSpec(state, service);
         return slot.tasks().stream()
-                .filter(task -> task.getRevision() == service.getRevision() && TaskStates.ended(task)
+                .filter(task -> current.inRun(task) && TaskStates.ended(task)
                         && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN && rule.isFailure(task))
                 .reduce((older, newer) -> newer)
                 .map(task -> failed(weight(slot, task), service, rule.report(task, task.getStatus().getError().isEmpty()

@@ -38,6 +38,13 @@ class NodeForecastTest {
     }
 
     @Test
+    void aRunningJobFinishesFirstAndNobodyKnowsWhen() {
+        Scenario cluster = Scenario.nodes(2).createGlobalJob("v1").settle();
+        assertThat(fates(cluster)).containsExactly("1 FINISHES");
+        assertThat(drain(cluster, true).durationMillis()).isEmpty();
+    }
+
+    @Test
     void takesAsLongAsTheStartsOneAfterTheOther() {
         Scenario cluster = Scenario.nodes(2).create("v1", 4).pass(4_000).settle();
         assertThat(drain(cluster, true).durationMillis().orElseThrow()).isBetween(4_000L, 8_000L);

@@ -50,6 +50,7 @@ export function DrainPlan({ plan: { tasks = [], estimate } }) {
     ...nodes.slice(0, 6).map((node) => [`To ${node}`, names(moving.filter((task) => task.toNodeName === node))]),
     ['Elsewhere', names(moving.filter((task) => nodes.indexOf(task.toNodeName) >= 6))],
     ['Stop for good', names(those('ENDS'))],
+    ['Jobs that finish first', names(those('FINISHES'))],
     ['Not foreseen', names(those(undefined))],
     ['Takes', tasks.length > 0 && estimate && about(millis(estimate))],
   ];

@@ -1,0 +1,111 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Keeps tasks from starting on data that a task of a removed service still uses. Slots order the tasks of one service; nothing else
+ * orders a service and the one that is created in its place.
+ *
+ * <p>A task on a node that is down counts as running: it may be, and the node's return shows it.
+ *
+ * <p>Caches lookups for one state. Tasks without volumes or bind mounts cost one revision lookup.
+ */
+public final class RemovalFence {
+
+    /** A task of a removed service that has not ended, and data that it uses. */
+    public record Blocker(Task task, DataClaim data) {}
+
+    private final ClusterState state;
+    private final Map<String, List<Blocker>> blockersByNode = new HashMap<>();
+    private Optional<Boolean> anyRemoval = Optional.empty();
+
+    public RemovalFence(ClusterState state) {
+        this.state = state;
+    }
+
+    /** Whether a prepared task must not be told to run yet. Without a node it waits for one if any node may have a blocker. */
+    public boolean holdsBack(Task task) {
+        return TaskFate.unassigned(task) ? mayBlock(task) : blockerOf(task).isPresent();
+    }
+
+    /** Whether the first task of a new slot must go through the start gate instead of running at once. */
+    public boolean mayBlock(Service service) {
+        return state.currentRevision(service)
+                .filter(revision -> LocalVolumes.hasLastingData(revision.getTask()))
+                .isPresent() && anyRemoval();
+    }
+
+    private boolean mayBlock(Task task) {
+        return LocalVolumes.hasLastingData(state, task) && anyRemoval();
+    }
+
+    /** The task that a held-back task waits for on its node. */
+    public Optional<Blocker> blockerOf(Task task) {
+        return task.getDesired().getState() == TaskState.TASK_STATE_READY && TaskStates.occupies(task)
+                && LocalVolumes.hasLastingData(state, task)
+                        ? find(task)
+                        : Optional.empty();
+    }
+
+    /**
+     * The claims that restrict the nodes of a task without one. Only a task that was told to run has any: it starts wherever it is
+     * placed, whereas a held-back one can wait there.
+     */
+    public List<DataClaim> placementClaims(Task task) {
+        return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && mayBlock(task)
+                ? claims(task)
+                : List.of();
+    }
+
+    /** The task that would be in the way if this one were placed on the node. */
+    public Optional<Blocker> blockerOn(String nodeId, Task task) {
+        return blockersOn(nodeId).isEmpty() ? Optional.empty() : find(task.toBuilder().setNodeId(nodeId).build());
+    }
+
+    /** For example {@code db.1 of a removed service is still stopping on volume pg}. */
+    public String describe(Blocker blocker) {
+        return state.service(blocker.task().getServiceId()).map(Service::getName).orElse("") + '.'
+                + blocker.task().getSlot() + " of a removed service is still stopping on " + blocker.data().text();
+    }
+
+    private Optional<Blocker> find(Task task) {
+        List<Blocker> blockers = blockersOn(task.getNodeId());
+        if (blockers.isEmpty()) {
+            return Optional.empty();
+        }
+        List<DataClaim> claims = claims(task);
+        return blockers.stream().filter(blocker -> claims.stream().anyMatch(blocker.data()::overlaps)).findFirst();
+    }
+
+    private List<Blocker> blockersOn(String nodeId) {
+        return blockersByNode.computeIfAbsent(nodeId, _ -> state.tasksOnNode(nodeId).stream()
+                .filter(task -> TaskStates.occupies(task)
+                        && state.service(task.getServiceId()).filter(Service::getRemoved).isPresent())
+                .flatMap(task -> claims(task).stream().map(claim -> new Blocker(task, claim)))
+                .toList());
+    }
+
+    private List<DataClaim> claims(Task task) {
+        return state.revision(task.getServiceId(), task.getRevision())
+                .map(revision -> DataClaim.of(revision.getTask(), text -> FilledSpec.value(state, task, text)))
+                .orElse(List.of());
+    }
+
+    private boolean anyRemoval() {
+        anyRemoval = anyRemoval.or(() -> Optional.of(state.services().stream()
+                .filter(Service::getRemoved)
+                .flatMap(service -> state.revisionsOf(service.getId()).stream())
+                .anyMatch(revision -> LocalVolumes.hasLastingData(revision.getTask()))));
+        return anyRemoval.orElseThrow();
+    }
+}

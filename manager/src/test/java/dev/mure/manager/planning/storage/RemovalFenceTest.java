@@ -1,0 +1,168 @@
+package dev.mure.manager.planning.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagersSeen;
+import dev.mure.manager.planning.explain.TaskTrouble;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.GlobalMode;
+import dev.mure.v1.Job;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.Revision;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateConfig;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Service {@code old} is removed and takes its time to stop; {@code web} wants its data. */
+class RemovalFenceTest {
+
+    private static final TaskState READY = TaskState.TASK_STATE_READY;
+    private static final TaskState RUNNING = TaskState.TASK_STATE_RUNNING;
+    private static final TaskState SHUTDOWN = TaskState.TASK_STATE_SHUTDOWN;
+    private static final String WAITS = "waits for its data: old.1 of a removed service is still stopping on volume pg";
+
+    /** {@code name}, {@code /path}, {@code /path:ro}, or {@code name=/device} for a volume that is a directory. */
+    private static Mount mount(String text) {
+        String[] parts = text.replace(":ro", "").split("=", -1);
+        Mount.Builder mount = Mount.newBuilder().setSource(parts[0]).setTarget("/data")
+                .setType(text.startsWith("/") ? Mount.Type.BIND : Mount.Type.VOLUME).setReadOnly(text.endsWith(":ro"));
+        if (parts.length > 1) {
+            mount.getVolumeOptionsBuilder().getDriverConfigBuilder().addOptionsBuilder().setKey("device")
+                    .setValue(parts[1]);
+        }
+        return mount.build();
+    }
+
+    private static Scenario create(Scenario cluster, String name, String data, String mode) {
+        Service.Builder service = Service.newBuilder().setId(name).setName(name).setRevision(1);
+        if (mode.startsWith("global")) {
+            service.setGlobal(GlobalMode.getDefaultInstance());
+        } else {
+            service.setReplicated(ReplicatedMode.newBuilder().setReplicas(1));
+        }
+        if (mode.endsWith("job")) {
+            service.setJob(Job.newBuilder().setMaxConcurrent(service.hasGlobal() ? 0 : 1));
+        }
+        return cluster.commit(
+                Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId(name).setNumber(1)
+                        .setTask(TaskSpec.newBuilder()
+                                .setContainer(ContainerSpec.newBuilder().setImage("v1").addMounts(mount(data))))),
+                Mutation.newBuilder().setPutService(service));
+    }
+
+    private static Scenario withOld(int nodes, String data) {
+        return create(Scenario.nodes(nodes), "old", data, "replicated").settle();
+    }
+
+    private static Scenario removeOld(Scenario cluster) {
+        return cluster.commit(Mutation.newBuilder()
+                .setPutService(cluster.state().service("old").orElseThrow().toBuilder().setRemoved(true)));
+    }
+
+    private static Task old(Scenario cluster) {
+        return cluster.state().tasksOfService("old").getFirst();
+    }
+
+    private static Explanation explanation(Scenario cluster) {
+        return new Explanations(cluster.state(), cluster.now(), ManagersSeen.ALL).of(cluster.newest(1)).getFirst();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"pg, pg, true", "pg, pg:ro, true", "pg, pg2, false", "pg-{{.Task.Slot}}, pg-1, true",
+        "pg-2, pg-{{.Task.Slot}}, false", "pg-{{.Node.ID}}, pg-n1, true", "/srv/db, /srv/db, true",
+        "/srv, /srv/db, true", "/srv/db, /srv, true", "/srv/db/, /srv//x/../db/., true", "/, /srv, true",
+        "/srv/db, /srv/db2, false", "/srv/db:ro, /srv/db, false", "/srv/db, /srv/db:ro, false", "pg, /pg, false",
+        "pg=/srv/db, /srv/db, true", "pg=/srv/db, other=/srv/db, true"})
+    void onlySharedDataHoldsATaskBack(String before, String after, boolean waits) {
+        Scenario cluster = create(removeOld(withOld(1, before)), "web", after, "replicated");
+        assertThat(cluster.slot(1)).isEqualTo(waits ? "v1 ready/assigned" : "v1 running/assigned");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"replicated", "global", "replicated-job", "global-job"})
+    void theNewTaskIsPreparedAndStartsWhenTheOldOneHasEnded(String mode) {
+        Scenario cluster = create(removeOld(withOld(1, "pg")), "web", "pg", mode).observe(1, READY).pass(600_000)
+                .leaderChange();
+        assertThat(cluster.slot(1)).isEqualTo("v1 ready/ready");
+        assertThat(explanation(cluster).getCause()).isEqualTo("data-in-use");
+        assertThat(explanation(cluster).getSummary()).isEqualTo(WAITS);
+        assertThat(explanation(cluster).getDetailsList()).containsExactly("old.1 on n1: is stopping");
+        assertThat(new TaskTrouble(cluster.state()).of(cluster.newest(1))).isEqualTo(WAITS);
+
+        assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/ready");
+    }
+
+    @Test
+    void theSamePathOnAnotherNodeIsOtherData() {
+        Scenario cluster = removeOld(withOld(2, "/srv")).availability("n1", Node.Availability.PAUSE);
+        assertThat(create(cluster, "web", "/srv", "replicated").slot(1)).isEqualTo("v1 running/assigned");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"pg", "/srv"})
+    void aTaskOnANodeThatWasDownIsWaitedForWhenTheNodeReturns(String data) {
+        Scenario cluster = create(removeOld(withOld(1, data).nodeDown("n1")), "web", data, "replicated").pass(60_000);
+        assertThat(cluster.nodeBack("n1").slot(1)).isEqualTo("v1 ready/assigned");
+        assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/assigned");
+    }
+
+    @Test
+    void aTaskThatWasPendingBeforeTheRemovalIsNotPlacedOnTheData() {
+        Scenario cluster = withOld(1, "pg").availability("n1", Node.Availability.PAUSE);
+        removeOld(create(cluster, "web", "pg", "replicated")).availability("n1", Node.Availability.ACTIVE);
+        assertThat(cluster.slot(1)).isEqualTo("v1 running/pending");
+        assertThat(explanation(cluster).getCause()).isEqualTo("data-in-use");
+        assertThat(explanation(cluster).getSummary()).contains("a removed service still uses its data on 1 node");
+        assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/assigned");
+    }
+
+    @Test
+    void aRestartWaitsToo() {
+        Scenario cluster = create(withOld(1, "pg"), "web", "pg", "replicated").settle();
+        removeOld(cluster).observe(1, TaskState.TASK_STATE_FAILED).pass(60_000);
+        assertThat(cluster.slot(1)).endsWith("v1 ready/assigned");
+        assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).endsWith("v1 running/assigned");
+    }
+
+    private static Scenario updatedToTheVolume(UpdateConfig.Order order) {
+        Scenario cluster = withOld(1, "pg").create("v1", 1).settleFor(6_000)
+                .policy(policy -> policy.setOrder(order).setStartDeadline(Durations.fromSeconds(10))
+                        .setProgressDeadline(Durations.fromMinutes(5)));
+        return removeOld(cluster)
+                .update(spec -> spec.setContainer(spec.getContainer().toBuilder().addMounts(mount("pg"))))
+                .observe(1, READY);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STOP_FIRST", "START_FIRST"})
+    void anUpdateKeepsItsOldTaskAndDoesNotCountTheWaitAgainstTheStartDeadline(UpdateConfig.Order order) {
+        Scenario cluster = updatedToTheVolume(order).pass(120_000);
+        assertThat(cluster.slot(1)).isEqualTo("v1 running/running, v1 ready/ready");
+        assertThat(cluster.rollout().hasFailure()).isFalse();
+
+        cluster.settleFor(10_000);
+        assertThat(cluster.newest(1).getStatus().getState()).isEqualTo(RUNNING);
+        assertThat(cluster.rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+    }
+
+    @Test
+    void theProgressDeadlineEndsAnUpdatesWaitAndNamesTheReason() {
+        assertThat(updatedToTheVolume(UpdateConfig.Order.STOP_FIRST).pass(400_000).update()).startsWith("paused")
+                .contains("old.1 of a removed service is still stopping on volume pg");
+    }
+}

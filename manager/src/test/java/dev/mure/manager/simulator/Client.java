@@ -2,6 +2,7 @@ package dev.mure.manager.simulator;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.rollout.Rollback;
@@ -12,6 +13,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Label;
+import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.PutNode;
@@ -28,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.Stream;
 
 /** Users: they create, scale, update, steer, roll back and remove services, and take nodes out of use, at the worst of times. */
 final class Client {
@@ -68,9 +71,17 @@ final class Client {
         }
         List<Service> services = state.services().stream().filter(service -> !service.getRemoved()).toList();
         if (services.isEmpty() || (services.size() < MOST_SERVICES && random.nextInt(10) == 0)) {
-            return create(state);
+            return create(state, List.of());
         }
         Service service = services.get(random.nextInt(services.size()));
+        TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseThrow();
+        if (world.removals().replaces(spec)) {
+            return Stream.concat(Stream.of(put(service.toBuilder().setRemoved(true))),
+                    create(state, spec.getContainer().getMountsList()).stream()).toList();
+        }
+        if (world.jobs().isDisturbed(service)) {
+            return disturb(state, service, spec);
+        }
         Optional<Rollout> rollout = state.rollout(service.getId());
         int dice = random.nextInt(100);
         if (rollout.filter(RolloutStates::paused).isPresent() && dice < 35) {
@@ -97,7 +108,8 @@ final class Client {
 
     // ---- services
 
-    private List<Mutation> create(ClusterState state) {
+    /** @param mounts those of a service that it replaces, if any */
+    private List<Mutation> create(ClusterState state, List<Mount> mounts) {
         String id = "s" + ids.next();
         Image image = random.nextInt(4) == 0 ? Image.any(random) : Image.GOOD;
         Service.Builder service = configured(Service.newBuilder().setId(id).setName(id).setRevision(1));
@@ -108,7 +120,10 @@ final class Client {
                 .setRestart(restartPolicy());
         world.scarcity().ask(spec);
         world.builds().ask(spec);
-        world.volumes().ask(spec);
+        if (mounts.isEmpty()) {
+            world.volumes().ask(spec);
+        }
+        spec.getContainerBuilder().addAllMounts(mounts);
         world.networks().ask(state, spec);
         world.files().ask(state, spec);
         if (random.nextInt(4) == 0) {
@@ -138,6 +153,19 @@ final class Client {
         return updated(state, service, revision(service.getId(), next, spec.build()), next);
     }
 
+    /** Drains or relabels a node, or changes only the job's placement: none of it may repeat the job. */
+    private List<Mutation> disturb(ClusterState state, Service job, TaskSpec spec) {
+        if (random.nextBoolean()) {
+            return availability(state);
+        }
+        TaskSpec.Builder placed = spec.toBuilder();
+        world.scarcity().askForPlace(placed);
+        long next = nextRevision(state, job);
+        return placed.getPlacement().equals(spec.getPlacement())
+                ? List.of()
+                : updated(state, job, revision(job.getId(), next, placed.build()), next);
+    }
+
     /** An update to a spec that the service had before: tasks that still run it are clean. To the one that it has: its tag was pushed anew. */
     private List<Mutation> updateToAnOldSpec(ClusterState state, Service service) {
         Revision old = anyRevision(state, service);
@@ -158,7 +186,12 @@ final class Client {
     /** The rollout that is there is taken away with the update, or found by the planner to lead elsewhere. */
     private List<Mutation> updated(ClusterState state, Service service, Mutation revision, long number) {
         List<Mutation> mutations = new ArrayList<>();
-        mutations.add(revision);
+        CurrentSpec current = new CurrentSpec(state, service);
+        Mutation.Builder continued = revision.toBuilder();
+        if (current.continuesRun(revision.getPutRevision().getTask())) {
+            continued.getPutRevisionBuilder().setContinuesRun(current.run());
+        }
+        mutations.add(continued.build());
         mutations.add(put(service.toBuilder().setRevision(number)));
         if (random.nextBoolean() && state.rollout(service.getId()).isPresent()) {
             mutations.add(Mutation.newBuilder().setRemoveRollout(service.getId()).build());

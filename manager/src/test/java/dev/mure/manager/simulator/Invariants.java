@@ -2,6 +2,7 @@ package dev.mure.manager.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.planning.AgentAbility;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.Slot;
@@ -183,6 +184,11 @@ final class Invariants {
         Service service = after.service(task.getServiceId()).orElseThrow();
         if (service.getRemoved() || Jobs.mayStop(after, service, task)) {
             return;
+        }
+        if (service.hasJob() && !AgentAbility.lacking(after, old)) {
+            assertThat(service.hasReplicated() && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
+                    .as("only scaling down stops the running job " + Describe.task(task))
+                    .isTrue();
         }
         if (task.getDesired().getState() == TaskState.TASK_STATE_REMOVE) {
             rollouts.mayRemove(after, service, task);

@@ -2,6 +2,7 @@ package dev.mure.manager.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.state.store.ClusterState;
@@ -39,6 +40,11 @@ final class Jobs {
         settle(service, spec);
     }
 
+    /** Whether the user now does something that concerns where a job runs. */
+    boolean isDisturbed(Service service) {
+        return service.hasJob() && random.nextInt(3) == 0;
+    }
+
     /** What the managers make of any spec of a job. */
     static void settle(Service.Builder service, TaskSpec.Builder spec) {
         if (service.hasJob()) {
@@ -52,12 +58,14 @@ final class Jobs {
 
     /** A task of it was told to run. */
     static void mayStart(ClusterState after, Service service, Task task) {
+        CurrentSpec current = new CurrentSpec(after, service);
         assertThat(after.tasksOfSlot(service.getId(), task.getSlot()))
                 .as("starts " + Describe.task(task) + " though the slot has done its work")
-                .noneMatch(other -> other.getRevision() == task.getRevision() && TaskFate.accomplished(after, other));
+                .noneMatch(other -> (current.inRun(task) ? current.inRun(other) : other.getRevision() == task.getRevision())
+                        && TaskFate.accomplished(after, other));
         long atWork = Slot.existingOf(after, service.getId())
                 .stream()
-                .filter(slot -> slot.wanted().stream().anyMatch(one -> one.getRevision() == service.getRevision()))
+                .filter(slot -> slot.wanted().stream().anyMatch(current::inRun))
                 .count();
         if (service.hasReplicated()) {
             assertThat(atWork).as("slots at work with " + Describe.task(task))
@@ -68,6 +76,7 @@ final class Jobs {
     /** Long after the last fault everything that can end well has. */
     static void inspect(ClusterState state, Service service, List<String> problems) {
         List<Slot> slots = Slot.existingOf(state, service.getId());
+        CurrentSpec current = new CurrentSpec(state, service);
         boolean completes = state.currentRevision(service)
                 .filter(revision -> Image.of(revision.getTask().getContainer().getImage()) == Image.COMPLETES)
                 .isPresent();
@@ -83,10 +92,10 @@ final class Jobs {
                 problems.add("job " + service.getId() + "." + slot.number() + " is not done");
             }
             boolean hasItsTurnAhead = service.hasReplicated() && open >= service.getJob().getMaxConcurrent()
-                    && slot.tasks().stream().noneMatch(task -> task.getRevision() == service.getRevision());
+                    && slot.tasks().stream().noneMatch(current::inRun);
             boolean done = isDone(state, service, slot.number());
             boolean mayStayUndone = slot.last()
-                    .filter(task -> task.getRevision() == service.getRevision() && mayStayUndone(state, task))
+                    .filter(task -> current.inRun(task) && mayStayUndone(state, task))
                     .isPresent();
             if (over && !hasItsTurnAhead && !done && !mayStayUndone) {
                 problems.add("job " + service.getId() + "." + slot.number() + " was given up");
@@ -94,16 +103,16 @@ final class Jobs {
         }
     }
 
-    /** What is left of the revision before, and repeats of a run that has got done after all. */
+    /** What is left of the run before, and repeats of a run that has got done after all. */
     static boolean mayStop(ClusterState state, Service service, Task task) {
         return service.hasJob()
-                && (task.getRevision() != service.getRevision() || isDone(state, service, task.getSlot()));
+                && (!new CurrentSpec(state, service).inRun(task) || isDone(state, service, task.getSlot()));
     }
 
     private static boolean isDone(ClusterState state, Service service, int slot) {
         return state.tasksOfSlot(service.getId(), slot)
                 .stream()
-                .anyMatch(task -> task.getRevision() == service.getRevision() && TaskFate.accomplished(state, task));
+                .anyMatch(task -> new CurrentSpec(state, service).inRun(task) && TaskFate.accomplished(state, task));
     }
 
     private static boolean mayStayUndone(ClusterState state, Task task) {

@@ -101,7 +101,7 @@ final class Scarcity {
         }
     }
 
-    private void askForPlace(TaskSpec.Builder spec) {
+    void askForPlace(TaskSpec.Builder spec) {
         spec.clearPlacement();
         switch (random.nextInt(10)) {
             case 0 -> only(spec, "node.labels.zone==a");

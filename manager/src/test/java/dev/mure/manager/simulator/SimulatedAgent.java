@@ -400,6 +400,8 @@ final class SimulatedAgent {
         if (state == TaskState.TASK_STATE_STARTING) {
             container.started = true;
             world.invariants().checkContainers(world);
+            world.removals().check(this);
+            world.jobRuns().starts(container.task);
         }
         containers.values().stream().toList().forEach(this::step);
         reportSoon();

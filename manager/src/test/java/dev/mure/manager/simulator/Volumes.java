@@ -34,6 +34,9 @@ final class Volumes {
 
     private record Use(SlotKey slot, String volume) {}
 
+    /** Nested ones, and one that only shares a prefix. */
+    private static final List<String> PATHS = List.of("/srv", "/srv/db", "/srv/db", "/srv/db2");
+
     private final Random random;
     private final boolean used;
     private final boolean folders;
@@ -55,7 +58,10 @@ final class Volumes {
             mount(spec);
         } else if (folders && random.nextInt(4) > 0) {
             spec.getContainerBuilder()
-                    .addMounts(Mount.newBuilder().setType(Mount.Type.BIND).setSource("/srv").setTarget("/data"));
+                    .addMounts(Mount.newBuilder()
+                            .setType(Mount.Type.BIND)
+                            .setSource(PATHS.get(random.nextInt(PATHS.size())))
+                            .setTarget("/data"));
         }
     }
 

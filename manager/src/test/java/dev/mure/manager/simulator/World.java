@@ -28,6 +28,8 @@ final class World {
     private final Faults faults;
     private final Scarcity scarcity;
     private final Jobs jobs;
+    private final JobRuns jobRuns = new JobRuns();
+    private final Removals removals;
     private final Builds builds;
     private final Volumes volumes;
     private final Networks networks;
@@ -52,6 +54,7 @@ final class World {
         faults = new Faults(random);
         scarcity = new Scarcity(seed);
         jobs = new Jobs(seed);
+        removals = new Removals(seed);
         // What a real leader does with thousands of slots: one to three at a time, in every other history.
         mostAtOnce = seed % 2 == 0 ? 1_000 : 1 + new Random(seed).nextInt(3);
         builds = new Builds(seed);
@@ -64,6 +67,8 @@ final class World {
         invariants = new Invariants(trace, volumes);
         client = new Client(this, ids);
         log.listen(invariants::check);
+        log.listen(removals::applied);
+        log.listen(jobRuns::applied);
         log.listen(events::applied);
         log.listen((before, after, transaction) -> builds.checkRise(before, after));
         for (int i = 1; i <= 2 + random.nextInt(4); i++) {
@@ -229,6 +234,14 @@ final class World {
 
     Jobs jobs() {
         return jobs;
+    }
+
+    JobRuns jobRuns() {
+        return jobRuns;
+    }
+
+    Removals removals() {
+        return removals;
     }
 
     Scarcity scarcity() {

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What is set in a message that builds of the first level don't know.
@@ -31,10 +34,11 @@ public record NewFields(int level, Set<String> names) {
      * A field that is new or may hold something new; most messages have none, and are not looked through.
      *
      * @param values
-     *            those of an enum that are new in this field, by name, with their levels
+     *            those that are new in this field, by name, with their levels
      */
     private record Place(FieldDescriptor field, int level, Map<String, Integer> values) {}
 
+    private static final Pattern WORD = Pattern.compile("[\\w.-]+");
     private static final Map<Descriptor, List<Place>> PLACES = new ConcurrentHashMap<>();
 
     /** Looks through a message. */
@@ -64,7 +68,7 @@ public record NewFields(int level, Set<String> names) {
     /** The fields for a message to a person: {@code read_only, init}. A kind of change says less than what it is about. */
     public String summary() {
         return names.stream().filter(name -> !isKindOfChange(name))
-                .map(name -> name.substring(name.lastIndexOf('.') + 1)).distinct()
+                .map(name -> name.replaceFirst("^[^=]*\\.", "")).distinct()
                 .collect(Collectors.joining(", "));
     }
 
@@ -90,23 +94,35 @@ public record NewFields(int level, Set<String> names) {
                 if (count > 0 && place.level > FeatureLevel.FIRST) {
                     note(name, place.level);
                 }
-                if (!place.values.isEmpty()) {
-                    String value = ((EnumValueDescriptor) message.getField(field)).getName();
-                    Optional.ofNullable(place.values.get(value))
-                            .ifPresent(since -> note(name + '=' + value.toLowerCase(Locale.ROOT), since));
-                }
-                for (int i = 0; i < count && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE; i++) {
-                    look(name + '.', (Message) (field.isRepeated()
-                            ? message.getRepeatedField(field, i)
-                            : message.getField(field)));
+                boolean looksInside =
+                        !place.values.isEmpty() || field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
+                for (int i = 0; i < count && looksInside; i++) {
+                    Object value = field.isRepeated() ? message.getRepeatedField(field, i) : message.getField(field);
+                    if (!place.values.isEmpty()) {
+                        namesOf(value).forEach(word -> Optional.ofNullable(place.values.get(word))
+                                .ifPresent(since -> note(name + '=' + word, since)));
+                    }
+                    if (value instanceof Message part) {
+                        look(name + '.', part);
+                    }
                 }
             }
         }
     }
 
+    /** Returns the names by which {@code new_value} can mean a value, in lower case. */
+    private static Stream<String> namesOf(Object value) {
+        Stream<String> names = switch (value) {
+            case EnumValueDescriptor constant -> Stream.of(constant.getName());
+            case Message message -> message.getAllFields().keySet().stream().map(FieldDescriptor::getName);
+            default -> WORD.matcher(value.toString()).results().limit(1).map(MatchResult::group);
+        };
+        return names.map(name -> name.toLowerCase(Locale.ROOT));
+    }
+
     private static Map<String, Integer> newValues(FieldDescriptor field) {
         return field.getOptions().getExtension(FeatureOptions.newValue).stream()
-                .collect(Collectors.toMap(NewValue::getName, NewValue::getSinceLevel));
+                .collect(Collectors.toMap(value -> value.getName().toLowerCase(Locale.ROOT), NewValue::getSinceLevel));
     }
 
     private static List<Place> placesIn(Descriptor type) {

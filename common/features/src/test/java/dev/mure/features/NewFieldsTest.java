@@ -7,9 +7,12 @@ import dev.mure.v1.Batch;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NetworkAttachment;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenSession;
+import dev.mure.v1.Placement;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.ResourceAmounts;
 import dev.mure.v1.Revision;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
@@ -42,6 +45,23 @@ class NewFieldsTest {
                 .isEqualTo(NewFields.NONE);
         assertThat(NewFields.in(PortConfig.newBuilder().setProtocol(PortConfig.Protocol.UDP).build()))
                 .isEqualTo(NewFields.NONE);
+    }
+
+    @Test
+    void aTextOrAKindOfElementMayBeNewInAField() {
+        assertThat(NewFields.in(NetworkAttachment.newBuilder().setTarget("none").build()))
+                .isEqualTo(new NewFields(10, Set.of("target=none")));
+        assertThat(NewFields.in(NetworkAttachment.newBuilder().setTarget("none-such").build()))
+                .isEqualTo(NewFields.NONE);
+        Placement placement =
+                Placement.newBuilder().addConstraints("node.role==worker").addConstraints(" Node.IP!=10.0.0.1").build();
+        assertThat(NewFields.in(placement).level()).isEqualTo(10);
+        assertThat(NewFields.in(placement).summary()).isEqualTo("constraints=node.ip");
+        ResourceAmounts.Builder amounts = ResourceAmounts.newBuilder();
+        amounts.addGenericResourcesBuilder().getDiscreteResourceSpecBuilder().setKind("gpu");
+        assertThat(NewFields.in(amounts.build()).level()).isEqualTo(7);
+        amounts.addGenericResourcesBuilder().getNamedResourceSpecBuilder().setKind("gpu");
+        assertThat(NewFields.in(amounts.build()).level()).isEqualTo(10);
     }
 
     @Test

@@ -44,6 +44,11 @@ record Constraint(Attribute attribute, boolean equal, String value) {
         default String normal(String value) {
             return value.toLowerCase(Locale.ROOT);
         }
+
+        /** Compares a node's value with a constraint's, both in normal form. */
+        default boolean matches(String actual, String wanted) {
+            return actual.equals(wanted);
+        }
     }
 
     private record NodeLabel(String key) implements Attribute {
@@ -68,6 +73,17 @@ record Constraint(Attribute attribute, boolean equal, String value) {
             @Override
             String text(Node node) {
                 return node.getName();
+            }
+        },
+        IP("node.ip") {
+            @Override
+            String text(Node node) {
+                return NodeIp.of(node);
+            }
+
+            @Override
+            public boolean matches(String actual, String wanted) {
+                return NodeIp.matches(actual, wanted);
             }
         },
         ROLE("node.role") {
@@ -159,11 +175,15 @@ record Constraint(Attribute attribute, boolean equal, String value) {
         if (known.get() == Known.ROLE && !isRole(value)) {
             return faulty(text, "asks for a role that no node has: use manager or worker");
         }
+        if (known.get() == Known.IP && !NodeIp.isAddressOrRange(value)) {
+            return faulty(text, "has no address: write one such as 10.0.0.5, or an IPv4 range such as 10.0.0.0/24");
+        }
         return valid(known.get(), equal, value);
     }
 
     boolean met(Node node) {
-        return attribute.of(node).map(attribute::normal).filter(value::equals).isPresent() == equal;
+        return attribute.of(node).map(attribute::normal).filter(actual -> attribute.matches(actual, value))
+                .isPresent() == equal;
     }
 
     private static Parsed valid(Attribute attribute, boolean equal, String value) {

@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * The constraints of a placement: {@code KEY==VALUE} or {@code KEY!=VALUE}, all of which must hold. Keys are
- * {@code node.id}, {@code node.hostname}, {@code node.role}, {@code node.platform.os}, {@code node.platform.arch} and
+ * {@code node.id}, {@code node.hostname}, {@code node.ip}, {@code node.role}, {@code node.platform.os}, {@code node.platform.arch} and
  * {@code node.labels.LABEL}; keys and values are compared ignoring case, labels not. A missing label equals nothing.
  *
  * <p>{@code node.hostname} is the name that {@code node ls} shows under HOSTNAME: that of the machine unless the node was given one.

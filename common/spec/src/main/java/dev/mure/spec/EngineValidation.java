@@ -1,9 +1,6 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.checkLabels;
-import static dev.mure.spec.SpecValidation.checkText;
 import static dev.mure.spec.SpecValidation.quoted;
-import static dev.mure.spec.SpecValidation.require;
 
 import dev.mure.node.NodeAddress;
 import dev.mure.v1.ContainerSpec;
@@ -13,6 +10,7 @@ import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Ulimit;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -38,74 +36,91 @@ final class EngineValidation {
 
     private EngineValidation() {}
 
-    static void check(TaskSpec task) throws InvalidSpecException {
+    static void check(TaskSpec task, Checker whole) {
         ContainerSpec container = task.getContainer();
-        checkHosts(container.getHostsList());
-        checkDns(container.getDns(), task.getNetworksList().stream()
-                .anyMatch(network -> !network.getTarget().equals(BuiltInNetworks.HOST)));
-        checkLabels("sysctl", container.getSysctlsList());
+        Checker check = whole.field("container");
+        checkHosts(container.getHostsList(), check.field("hosts", "host"));
+        checkDns(task, check.field("dns"));
+        Checker sysctls = check.field("sysctls", "sysctl");
+        sysctls.labels(container.getSysctlsList());
         for (var setting : container.getSysctlsList()) {
-            require(SYSCTL.matcher(setting.getKey()).matches(), "sysctl: " + quoted(setting.getKey())
-                    + " is not the name of a setting, for example net.core.somaxconn");
+            sysctls.entry(setting.getKey()).require(SYSCTL.matcher(setting.getKey()).matches(),
+                    quoted(setting.getKey()) + " is not the name of a setting, for example net.core.somaxconn");
         }
-        checkCapabilities("cap-add", container.getCapabilityAddList());
-        checkCapabilities("cap-drop", container.getCapabilityDropList());
-        checkUlimits(container.getUlimitsList());
-        require(Math.abs(container.getOomScoreAdj()) <= MOST_OOM_SCORE,
-                "oom-score-adj: " + container.getOomScoreAdj() + " is not possible: use -1000 to 1000");
-        checkLog(task.getLogDriver());
+        checkCapabilities(container.getCapabilityAddList(), check.field("capability_add", "cap-add"));
+        checkCapabilities(container.getCapabilityDropList(), check.field("capability_drop", "cap-drop"));
+        checkUlimits(container.getUlimitsList(), check.field("ulimits", "ulimit"));
+        check.field("oom_score_adj", "oom-score-adj").require(Math.abs(container.getOomScoreAdj()) <= MOST_OOM_SCORE,
+                container.getOomScoreAdj() + " is not possible: use -1000 to 1000");
+        checkLog(task.getLogDriver(), whole.field("log_driver"));
     }
 
-    private static void checkHosts(List<String> hosts) throws InvalidSpecException {
+    private static void checkHosts(List<String> hosts, Checker check) {
         for (String line : hosts) {
             var matcher = HOST.matcher(line);
-            require(matcher.matches(),
-                    "host: " + quoted(line) + " is not an address and a name, for example 10.0.0.5 db");
-            require(matcher.group(1).equals(NODES_OWN) || NodeAddress.isIp(matcher.group(1)), "host: "
-                    + quoted(matcher.group(1)) + " is not an IP address, nor " + NODES_OWN);
+            if (check.require(matcher.matches(), quoted(line) + " is not an address and a name, for example "
+                    + check.term("10.0.0.5 db", "db:10.0.0.5"))) {
+                check.require(matcher.group(1).equals(NODES_OWN) || NodeAddress.isIp(matcher.group(1)),
+                        quoted(matcher.group(1)) + " is not an IP address, nor " + NODES_OWN);
+            }
         }
     }
 
-    private static void checkDns(DnsConfig dns, boolean inNetworks) throws InvalidSpecException {
+    private static void checkDns(TaskSpec task, Checker check) {
+        DnsConfig dns = task.getContainer().getDns();
         for (String server : dns.getNameserversList()) {
-            require(NodeAddress.isIp(server), "dns: " + quoted(server) + " is not an IP address");
+            check.field("nameservers", "dns").entry(server).require(NodeAddress.isIp(server),
+                    quoted(server) + " is not an IP address");
         }
         for (String domain : dns.getSearchList()) {
-            require(DOMAIN.matcher(domain).matches(), "dns-search: " + quoted(domain) + " is not a domain");
+            check.field("search", "dns-search").entry(domain).require(DOMAIN.matcher(domain).matches(),
+                    quoted(domain) + " is not a domain");
         }
         for (String option : dns.getOptionsList()) {
-            require(!option.isBlank() && option.indexOf(' ') < 0,
-                    "dns-option: " + quoted(option) + " is not an option of resolv.conf");
-            // Engines then ask nobody for a name without a dot, and those of services have none.
-            require(!inNetworks || !option.startsWith("ndots"), "dns-option: with " + quoted(option)
-                    + " tasks in networks find no service by its name: leave it out");
+            Checker entry = check.field("options", "dns-option").entry(option);
+            entry.require(!option.isBlank() && option.indexOf(' ') < 0,
+                    quoted(option) + " is not an option of resolv.conf");
+            entry.warnIf(hidesServices(option, task),
+                    quoted(option) + " is left out: with it, tasks in networks would find no service by its name");
+            entry.texts(List.of(option));
         }
-        checkText("dns-option", dns.getOptionsList());
     }
 
-    private static void checkCapabilities(String where, List<String> names) throws InvalidSpecException {
+    /** With any {@code ndots}, engines forward no query for a name without a dot, and those of services have none. */
+    static boolean hidesServices(String dnsOption, TaskSpec task) {
+        return dnsOption.startsWith("ndots")
+                && !task.getNetworksList().stream().allMatch(network -> BuiltInNetworks.contains(network.getTarget()));
+    }
+
+    /** Engines take these names in any case, with or without their prefix. */
+    private static void checkCapabilities(List<String> names, Checker check) {
         for (String name : names) {
-            require(CAPABILITIES.contains(name), where + ": " + quoted(name)
-                    + " is not a capability: use one such as CAP_NET_ADMIN, or ALL");
+            String upper = name.toUpperCase(Locale.ROOT);
+            check.entry(name).require(
+                    CAPABILITIES.contains(upper) || CAPABILITIES.contains("CAP_" + upper),
+                    quoted(name) + " is not a capability: use one such as CAP_NET_ADMIN, or ALL");
         }
     }
 
-    private static void checkUlimits(List<Ulimit> limits) throws InvalidSpecException {
+    private static void checkUlimits(List<Ulimit> limits, Checker all) {
         Set<String> names = new HashSet<>();
         for (Ulimit limit : limits) {
             String name = limit.getName();
-            require(ULIMITS.contains(name),
-                    "ulimit: " + quoted(name) + " is not a limit: use one such as nofile, nproc or memlock");
-            require(names.add(name), "ulimit: " + name + " is given twice");
-            require(limit.getSoft() >= -1 && limit.getHard() >= -1, "ulimit: " + name + " can't be below -1");
-            require(limit.getHard() == -1 || (limit.getSoft() != -1 && limit.getSoft() <= limit.getHard()),
-                    "ulimit: the soft limit of " + name + " is more than its hard limit");
+            Checker check = all.entry(name);
+            if (check.require(ULIMITS.contains(name),
+                    quoted(name) + " is not a limit: use one such as nofile, nproc or memlock")
+                    && check.require(names.add(name), name + " is given twice")
+                    && check.require(limit.getSoft() >= -1 && limit.getHard() >= -1, name + " can't be below -1")) {
+                check.require(limit.getHard() == -1 || (limit.getSoft() != -1 && limit.getSoft() <= limit.getHard()),
+                        "the soft limit of " + name + " is more than its hard limit");
+            }
         }
     }
 
-    private static void checkLog(LogDriver driver) throws InvalidSpecException {
-        checkText("log-driver", List.of(driver.getName()));
-        require(driver.getName().length() <= SpecLimits.LABEL_KEY, "log-driver: the name is too long");
-        checkLabels("log-opt", driver.getOptionsList());
+    private static void checkLog(LogDriver driver, Checker check) {
+        Checker name = check.field("name", "log-driver");
+        name.texts(List.of(driver.getName()));
+        name.require(driver.getName().length() <= SpecLimits.LABEL_KEY, "the name is too long");
+        check.field("options", "log-opt").labels(driver.getOptionsList());
     }
 }

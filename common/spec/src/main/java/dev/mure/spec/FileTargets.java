@@ -1,7 +1,6 @@
 package dev.mure.spec;
 
 import static dev.mure.spec.SpecValidation.quoted;
-import static dev.mure.spec.SpecValidation.require;
 
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
@@ -61,59 +60,55 @@ final class FileTargets {
                 .build();
     }
 
-    static void check(ContainerSpec container) throws InvalidSpecException {
+    static void check(ContainerSpec container, Checker check) {
         Set<String> taken = new TreeSet<>();
+        Checker secrets = check.field("secrets", "secret");
         for (SecretReference secret : container.getSecretsList()) {
-            require(!secret.getSecretName().isEmpty() || !secret.getSecretId().isEmpty(),
-                    "secret: say which one, by its name");
-            if (secret.hasFile() || secret.getEnv().isEmpty()) {
-                check("secret", complete(secret.getFile(), nameOf(secret.getSecretName(), secret.getSecretId())),
-                        SECRETS, taken);
+            String name = nameOf(secret.getSecretName(), secret.getSecretId());
+            if (secrets.require(!name.isEmpty(), "say which one, by its name")
+                    && (secret.hasFile() || secret.getEnv().isEmpty())) {
+                check(complete(secret.getFile(), name), SECRETS, taken, secrets);
             }
         }
+        Checker configs = check.field("configs", "config");
         for (ConfigReference config : container.getConfigsList()) {
-            require(!config.getConfigName().isEmpty() || !config.getConfigId().isEmpty(),
-                    "config: say which one, by its name");
-            check("config", complete(config.getFile(), nameOf(config.getConfigName(), config.getConfigId())), ROOT,
-                    taken);
+            String name = nameOf(config.getConfigName(), config.getConfigId());
+            if (configs.require(!name.isEmpty(), "say which one, by its name")) {
+                check(complete(config.getFile(), name), ROOT, taken, configs);
+            }
         }
-        checkVariables(container);
+        checkVariables(container, secrets);
     }
 
     private static String nameOf(String name, String id) {
         return name.isEmpty() ? id : name;
     }
 
-    private static void check(String kind, FileTarget file, String base, Set<String> taken)
-            throws InvalidSpecException {
+    private static void check(FileTarget file, String base, Set<String> taken, Checker all) {
+        Checker check = all.entry(file.getName());
         String path = file.getName().startsWith("/") ? file.getName() : base + '/' + file.getName();
-        require(PATH.matcher(path).matches() && !path.equals(SECRETS), kind + ": target " + quoted(file.getName())
-                + " is not the path of a file: leave out '.', '..' and '/' at its end");
-        require(taken.add(path), kind + ": target " + quoted(path) + " is given twice: use another target");
-        for (String other : taken) {
-            require(!path.startsWith(other + '/') && !other.startsWith(path + '/'), kind + ": of the targets "
-                    + quoted(other) + " and " + quoted(path)
-                    + " one would have to be a folder and a file: use another target");
+        if (check.require(PATH.matcher(path).matches() && !path.equals(SECRETS), "target " + quoted(file.getName())
+                + " is not the path of a file: leave out '.', '..' and '/' at its end")
+                && check.require(taken.add(path), "target " + quoted(path) + " is given twice: use another target")) {
+            taken.stream().filter(other -> path.startsWith(other + '/') || other.startsWith(path + '/')).findFirst()
+                    .ifPresent(other -> check.fail("of the targets " + quoted(other) + " and " + quoted(path)
+                            + " one would have to be a folder and a file: use another target"));
         }
-        checkId(kind, "uid", file.getUid());
-        checkId(kind, "gid", file.getGid());
-        require(file.getMode() >= 0 && file.getMode() <= MAX_MODE, kind + ": mode 0"
-                + Integer.toUnsignedString(file.getMode(), 8) + " is not possible: use at most 0777");
+        check.require(NUMBER.matcher(file.getUid()).matches(), "uid " + quoted(file.getUid()) + " is not a number");
+        check.require(NUMBER.matcher(file.getGid()).matches(), "gid " + quoted(file.getGid()) + " is not a number");
+        check.require(file.getMode() >= 0 && file.getMode() <= MAX_MODE,
+                "mode 0" + Integer.toUnsignedString(file.getMode(), 8) + " is not possible: use at most 0777");
     }
 
-    private static void checkId(String kind, String which, String id) throws InvalidSpecException {
-        require(NUMBER.matcher(id).matches(), kind + ": " + which + " " + quoted(id) + " is not a number");
-    }
-
-    private static void checkVariables(ContainerSpec container) throws InvalidSpecException {
+    private static void checkVariables(ContainerSpec container, Checker secrets) {
         Set<String> variables = new HashSet<>();
         container.getEnvList().forEach(variable -> variables.add(variable.split("=", 2)[0]));
         for (SecretReference secret : container.getSecretsList()) {
-            if (!secret.getEnv().isEmpty()) {
-                require(VARIABLE.matcher(secret.getEnv()).matches(), "secret: env " + quoted(secret.getEnv())
-                        + " is not the name of a variable: use letters, digits and '_'");
-                require(variables.add(secret.getEnv()),
-                        "secret: the variable " + secret.getEnv() + " is given twice: use another name");
+            String name = secret.getEnv();
+            Checker check = secrets.entry(name);
+            if (!name.isEmpty() && check.require(VARIABLE.matcher(name).matches(),
+                    "env " + quoted(name) + " is not the name of a variable: use letters, digits and '_'")) {
+                check.require(variables.add(name), "the variable " + name + " is given twice: use another name");
             }
         }
     }

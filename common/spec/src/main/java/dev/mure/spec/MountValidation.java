@@ -1,12 +1,10 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.checkLabels;
-import static dev.mure.spec.SpecValidation.checkText;
 import static dev.mure.spec.SpecValidation.quoted;
-import static dev.mure.spec.SpecValidation.require;
 
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Mount;
+import dev.mure.v1.TmpfsOptions;
 import dev.mure.v1.VolumeOptions;
 import java.util.HashSet;
 import java.util.List;
@@ -24,89 +22,98 @@ final class MountValidation {
 
     private MountValidation() {}
 
-    static void check(List<Mount> mounts) throws InvalidSpecException {
-        require(mounts.size() <= SpecLimits.MOUNTS,
-                "mount: " + mounts.size() + " are too many: at most " + SpecLimits.MOUNTS);
+    static void check(List<Mount> mounts, Checker all) {
+        all.atMost(mounts.size(), SpecLimits.MOUNTS);
         Set<String> targets = new HashSet<>();
         for (Mount mount : mounts) {
-            checkText("mount", List.of(mount.getSource(), mount.getTarget(), mount.getVolumeOptions().getSubpath()));
-            require(!mount.getTarget().isEmpty(),
-                    "mount: target is required, for example type=volume,source=data,target=/data");
-            require(mount.getTarget().startsWith("/") && !parts(mount.getTarget()).contains("..")
-                    && !place(mount.getTarget()).equals("/"),
-                    "mount: the target " + quoted(mount.getTarget())
-                            + " must be an absolute path in the container, and not /");
-            require(targets.add(place(mount.getTarget())),
-                    "mount: two have the target " + quoted(mount.getTarget()) + ": leave one of them out");
-            checkKind(mount);
+            String target = mount.getTarget();
+            Checker check = all.entry(target);
+            if (check.texts(List.of(mount.getSource(), target, mount.getVolumeOptions().getSubpath()))
+                    && check.require(!target.isEmpty(), "target is required, for example "
+                            + check.term("type=volume,source=data,target=/data", "data:/data"))) {
+                check.require(target.startsWith("/") && !parts(target).contains("..") && !place(target).equals("/"),
+                        "the target " + quoted(target) + " must be an absolute path in the container, and not /");
+                check.require(targets.add(place(target)),
+                        "two have the target " + quoted(target) + ": leave one of them out");
+                checkKind(mount, check);
+            }
         }
     }
 
-    private static void checkKind(Mount mount) throws InvalidSpecException {
+    private static void checkKind(Mount mount, Checker check) {
+        Checker options = about(mount, check);
         switch (mount.getType()) {
             case VOLUME, TYPE_UNSPECIFIED -> {
-                requireOnly(mount, "volume", mount.hasBindOptions(), "bind", mount.hasTmpfsOptions(), "tmpfs");
-                checkVolume(mount, mount.getVolumeOptions());
+                refuseOptions(mount.hasBindOptions(), "bind", "volume", options);
+                refuseOptions(mount.hasTmpfsOptions(), "tmpfs", "volume", options);
+                checkVolume(mount, check);
             }
             case BIND -> {
-                requireOnly(mount, "bind", mount.hasVolumeOptions(), "volume", mount.hasTmpfsOptions(), "tmpfs");
-                require(mount.getSource().startsWith("/"), "mount: the source " + quoted(mount.getSource())
+                refuseOptions(mount.hasVolumeOptions(), "volume", "bind", options);
+                refuseOptions(mount.hasTmpfsOptions(), "tmpfs", "bind", options);
+                check.require(mount.getSource().startsWith("/"), "the source " + quoted(mount.getSource())
                         + " of a bind must be an absolute path on the node");
-                checkBind(mount, mount.getBindOptions());
+                checkBind(mount, options);
             }
             case TMPFS -> {
-                requireOnly(mount, "tmpfs", mount.hasVolumeOptions(), "volume", mount.hasBindOptions(), "bind");
-                require(mount.getSource().isEmpty(), at(mount) + "a tmpfs has no source: leave it out");
-                require(mount.getTmpfsOptions().getSizeBytes() >= 0, at(mount) + "tmpfs-size "
-                        + mount.getTmpfsOptions().getSizeBytes()
-                        + " is not possible: use a size in bytes, 0 = no limit");
-                require(mount.getTmpfsOptions().getMode() >= 0 && mount.getTmpfsOptions().getMode() <= MAX_MODE,
-                        at(mount) + "tmpfs-mode must be a file mode such as 1777");
+                refuseOptions(mount.hasVolumeOptions(), "volume", "tmpfs", options);
+                refuseOptions(mount.hasBindOptions(), "bind", "tmpfs", options);
+                checkTmpfs(mount, options);
             }
-            case UNRECOGNIZED -> throw new InvalidSpecException(
-                    at(mount) + "the type is not known to this manager: use VOLUME, BIND or TMPFS");
+            case UNRECOGNIZED -> options.fail("the type is not known to this manager: use VOLUME, BIND or TMPFS");
         }
     }
 
-    private static void requireOnly(Mount mount, String type, boolean some, String ofSome, boolean others,
-            String ofOthers) throws InvalidSpecException {
-        require(!some && !others, at(mount) + "cannot mix '" + (some ? ofSome : ofOthers)
-                + "-*' options with mount type '" + type + "'");
+    private static void refuseOptions(boolean given, String theirType, String type, Checker check) {
+        check.require(!given,
+                "cannot mix '" + theirType + check.term("-*", "") + "' options with mount type '" + type + "'");
     }
 
-    private static void checkVolume(Mount mount, VolumeOptions options) throws InvalidSpecException {
-        boolean named = !mount.getSource().isEmpty();
-        require(!named || VOLUME.matcher(mount.getSource()).matches(), "mount: the volume name "
-                + quoted(mount.getSource())
-                + " is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.'"
-                + " and '-'" + (mount.getSource().startsWith("/") ? ", or type=bind for a folder of the node" : ""));
-        require(named || !mount.getReadOnly(),
-                at(mount) + "a volume without a source is always empty: it can't be read-only");
-        require(named || options.getSubpath().isEmpty(), at(mount) + "volume-subpath needs a source");
-        require(!options.getSubpath().startsWith("/") && !parts(options.getSubpath()).contains(".."),
-                at(mount) + "volume-subpath " + quoted(options.getSubpath())
-                        + " must be a path within the volume, without a / at its begin");
-        checkLabels("volume-label", options.getLabelsList());
-        checkLabels("volume-opt", options.getDriverConfig().getOptionsList());
-        checkText("volume-driver", List.of(options.getDriverConfig().getName()));
+    private static void checkTmpfs(Mount mount, Checker check) {
+        TmpfsOptions options = mount.getTmpfsOptions();
+        check.require(mount.getSource().isEmpty(), "a tmpfs has no source: leave it out");
+        check.require(options.getSizeBytes() >= 0, check.term("tmpfs-size ", "size ") + options.getSizeBytes()
+                + " is not possible: use a size in bytes, 0 = no limit");
+        check.require(options.getMode() >= 0 && options.getMode() <= MAX_MODE,
+                check.term("tmpfs-mode", "mode") + " must be a file mode such as " + check.term("1777", "01777"));
     }
 
-    private static void checkBind(Mount mount, BindOptions options) throws InvalidSpecException {
-        require(options.getPropagation() != BindOptions.Propagation.UNRECOGNIZED,
-                at(mount) + "bind-propagation is not known to this manager");
+    private static void checkVolume(Mount mount, Checker check) {
+        VolumeOptions options = mount.getVolumeOptions();
+        String source = mount.getSource();
+        boolean named = !source.isEmpty();
+        check.require(!named || VOLUME.matcher(source).matches(), "the volume name " + quoted(source)
+                + " is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-'"
+                + (source.startsWith("/") ? check.term(", or type=bind for a folder of the node", "") : ""));
+        Checker about = about(mount, check);
+        String subpath = check.term("volume-subpath", "volume.subpath");
+        about.require(named || !mount.getReadOnly(), "a volume without a source is always empty: it can't be read-only");
+        about.require(named || options.getSubpath().isEmpty(), subpath + " needs a source");
+        about.require(!options.getSubpath().startsWith("/") && !parts(options.getSubpath()).contains(".."), subpath + ' '
+                + quoted(options.getSubpath()) + " must be a path within the volume, without a / at its begin");
+        check.named("volume-label").labels(options.getLabelsList());
+        check.named("volume-opt").labels(options.getDriverConfig().getOptionsList());
+        check.named("volume-driver").texts(List.of(options.getDriverConfig().getName()));
+    }
+
+    private static void checkBind(Mount mount, Checker check) {
+        BindOptions options = mount.getBindOptions();
+        check.require(options.getPropagation() != BindOptions.Propagation.UNRECOGNIZED,
+                "bind-propagation is not known to this manager");
         boolean some = options.getReadOnlyNonRecursive();
         boolean all = options.getReadOnlyForceRecursive();
-        require(mount.getReadOnly() || !(some || all),
-                at(mount) + "bind-recursive=" + (all ? "readonly" : "writable") + " needs readonly");
-        require(!(all && (some || options.getNonRecursive())),
-                at(mount) + "bind-recursive has only one value at a time");
-        require(!all || options.getPropagation() == BindOptions.Propagation.RPRIVATE
+        String recursive = check.term("bind-recursive=", "bind.recursive: ");
+        check.require(mount.getReadOnly() || !(some || all),
+                recursive + (all ? "readonly" : "writable") + " needs " + check.term("readonly", "read_only: true"));
+        check.require(!(all && (some || options.getNonRecursive())),
+                check.term("bind-recursive", "bind.recursive") + " has only one value at a time");
+        check.require(!all || options.getPropagation() == BindOptions.Propagation.RPRIVATE
                 || options.getPropagation() == BindOptions.Propagation.PROPAGATION_UNSPECIFIED,
-                at(mount) + "bind-recursive=readonly needs bind-propagation=rprivate");
+                recursive + "readonly needs " + check.term("bind-propagation=", "bind.propagation: ") + "rprivate");
     }
 
-    private static String at(Mount mount) {
-        return "mount " + quoted(mount.getTarget()) + ": ";
+    private static Checker about(Mount mount, Checker check) {
+        return check.named("mount " + quoted(mount.getTarget()));
     }
 
     /** However many slashes it is written with. */

@@ -1,7 +1,6 @@
 package dev.mure.spec;
 
 import static dev.mure.spec.SpecValidation.quoted;
-import static dev.mure.spec.SpecValidation.require;
 
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
@@ -50,13 +49,12 @@ public final class PlaceLabels {
     }
 
     /** Nobody is to believe that a port is closed because its number is wrong. */
-    static void check(ServiceSpec spec) throws InvalidSpecException {
+    static void check(ServiceSpec spec, Checker check) {
         for (Label label : spec.getLabelsList()) {
             String key = label.getKey();
-            require(!key.startsWith(PREFIX) || spec.getEndpoint().getPortsList().stream()
+            check.entry(key).require(!key.startsWith(PREFIX) || spec.getEndpoint().getPortsList().stream()
                     .anyMatch(port -> key.equals(PREFIX + port.getPublishedPort())),
-                    "labels: " + quoted(key)
-                            + " is for a port that the service does not publish on every node: remove the label");
+                    quoted(key) + " is for a port that the service does not publish on every node: remove the label");
         }
     }
 }

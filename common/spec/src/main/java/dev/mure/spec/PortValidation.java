@@ -1,7 +1,6 @@
 package dev.mure.spec;
 
 import static dev.mure.spec.SpecValidation.quoted;
-import static dev.mure.spec.SpecValidation.require;
 
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
@@ -27,60 +26,56 @@ final class PortValidation {
 
     private PortValidation() {}
 
-    /**
-     * Checks them.
-     *
-     * @throws InvalidSpecException with the first fault found
-     */
-    static void check(ServiceSpec spec) throws InvalidSpecException {
+    static void check(ServiceSpec spec, Checker check) {
         PortValidation validation = new PortValidation();
-        validation.checkHostPorts(spec.getTask().getPortsList());
-        PlaceLabels.check(spec);
-        validation.checkIngressPorts(PlaceLabels.apply(spec));
+        validation.checkHostPorts(spec.getTask().getPortsList(), check.field("task.ports", "publish"));
+        PlaceLabels.check(spec, check.field("labels", "labels"));
+        validation.checkIngressPorts(PlaceLabels.apply(spec), check.field("endpoint.ports", "publish"));
     }
 
-    private void checkHostPorts(List<PortConfig> ports) throws InvalidSpecException {
+    private void checkHostPorts(List<PortConfig> ports, Checker all) {
         Set<PortConfig> given = new HashSet<>();
         for (PortConfig port : ports) {
-            checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort());
-            require(port.getMode() == PortConfig.PublishMode.HOST, "publish: port " + port.getTargetPort()
-                    + " needs mode=host: what every node answers on is no port of the task's, but the service's");
-            require(given.add(SpecDefaults.complete(port)), "publish: target port " + port.getTargetPort() + '/'
-                    + word(port.getProtocol()) + " is given twice");
-            checkPublishedOnce(port.getProtocol(), port.getPublishedPort());
+            Checker check = all.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
+            if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), check)
+                    && check.require(port.getMode() == PortConfig.PublishMode.HOST, "port " + port.getTargetPort()
+                            + " needs " + check.term("mode=host", "mode: host")
+                            + ": what every node answers on is no port of the task's, but the service's")
+                    && check.require(given.add(SpecDefaults.complete(port)), "target port " + port.getTargetPort()
+                            + '/' + word(port.getProtocol()) + " is given twice")) {
+                checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), check);
+            }
         }
     }
 
-    private void checkIngressPorts(List<IngressPort> ports) throws InvalidSpecException {
+    private void checkIngressPorts(List<IngressPort> ports, Checker all) {
         for (IngressPort port : ports) {
-            checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort());
-            checkPublishedOnce(port.getProtocol(), port.getPublishedPort());
+            Checker check = all.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
+            if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), check)) {
+                checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), check);
+            }
             String place = port.getOnlyAt();
-            require(place.isEmpty() || IPV4.matcher(place).matches() || IPV6.matcher(place).matches()
+            check.require(place.isEmpty() || IPV4.matcher(place).matches() || IPV6.matcher(place).matches()
                     || INTERFACE.matcher(place).matches(),
-                    "publish: " + quoted(place) + " is neither an IP address nor"
-                            + " the name of a node's interface");
+                    quoted(place) + " is neither an IP address nor the name of a node's interface");
         }
     }
 
-    private static void checkNumbers(PortConfig.Protocol protocol, int target, int published)
-            throws InvalidSpecException {
-        require(protocol != PortConfig.Protocol.UNRECOGNIZED,
-                "publish: the protocol is not known to this manager: use TCP or UDP");
-        checkNumber("target", target);
-        if (published != 0) {
-            checkNumber("published", published);
-        }
+    private static boolean checkNumbers(PortConfig.Protocol protocol, int target, int published, Checker check) {
+        return check.require(protocol != PortConfig.Protocol.UNRECOGNIZED,
+                "the protocol is not known to this manager: use TCP or UDP")
+                && checkNumber("target", target, check)
+                && (published == 0 || checkNumber("published", published, check));
     }
 
-    private static void checkNumber(String which, int port) throws InvalidSpecException {
-        require(port >= 1 && port <= MAX_PORT, "publish: the " + which + " port "
-                + Integer.toUnsignedString(port) + " is not possible: use 1 to " + MAX_PORT);
+    private static boolean checkNumber(String which, int port, Checker check) {
+        return check.require(port >= 1 && port <= MAX_PORT,
+                "the " + which + " port " + Integer.toUnsignedString(port) + " is not possible: use 1 to " + MAX_PORT);
     }
 
-    private void checkPublishedOnce(PortConfig.Protocol protocol, int port) throws InvalidSpecException {
+    private void checkPublishedOnce(PortConfig.Protocol protocol, int port, Checker check) {
         String name = port + "/" + word(protocol);
-        require(port == 0 || published.add(name), "publish: duplicate published ports provided: " + name);
+        check.require(port == 0 || published.add(name), "duplicate published ports provided: " + name);
     }
 
     private static String word(PortConfig.Protocol protocol) {

@@ -115,7 +115,7 @@ public final class SpecDefaults {
 
     private static TaskSpec complete(TaskSpec task) {
         TaskSpec.Builder full = task.toBuilder()
-                .setContainer(complete(task.getContainer()))
+                .setContainer(complete(withUsableDnsOptions(task)))
                 .setRestart(complete(task.getRestart()))
                 .clearPorts()
                 .addAllPorts(task.getPortsList().stream().map(SpecDefaults::complete).toList())
@@ -134,6 +134,14 @@ public final class SpecDefaults {
             full.clearLogDriver();
         }
         return full.build();
+    }
+
+    private static ContainerSpec withUsableDnsOptions(TaskSpec task) {
+        ContainerSpec.Builder container = task.getContainer().toBuilder();
+        List<String> usable = task.getContainer().getDns().getOptionsList().stream()
+                .filter(option -> !EngineValidation.hidesServices(option, task)).toList();
+        container.getDnsBuilder().clearOptions().addAllOptions(usable);
+        return container.build();
     }
 
     private static ContainerSpec complete(ContainerSpec container) {

@@ -15,6 +15,7 @@ import dev.mure.v1.SecretReference;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -27,6 +28,8 @@ public final class SpecDifference {
 
     private static final String NOTHING = "(none)";
     private static final int MAX_TEXT = 200;
+    /** Characters shown before the first difference of values that are too long to show whole. */
+    private static final int CONTEXT = 40;
 
     private final List<Difference> found = new ArrayList<>();
 
@@ -102,14 +105,29 @@ public final class SpecDifference {
     private void add(String path, String before, String after) {
         if (!before.equals(after)) {
             Difference.Builder difference = Difference.newBuilder().setField(oneLine(path));
+            int start = excerptStart(before, after);
             if (!before.equals(NOTHING)) {
-                difference.setBefore(oneLine(before));
+                difference.setBefore(excerpt(before, start));
             }
             if (!after.equals(NOTHING)) {
-                difference.setAfter(oneLine(after));
+                difference.setAfter(excerpt(after, start));
             }
             found.add(difference.build());
         }
+    }
+
+    /** Returns the index from which two different texts are shown, so that their first difference is in view. */
+    private static int excerptStart(String before, String after) {
+        if (Math.max(before.length(), after.length()) <= MAX_TEXT) {
+            return 0;
+        }
+        int common = Arrays.mismatch(before.toCharArray(), after.toCharArray());
+        int start = common <= 2 * CONTEXT ? 0 : common - CONTEXT;
+        return start > 0 && Character.isLowSurrogate(before.charAt(start)) ? start - 1 : start;
+    }
+
+    private static String excerpt(String text, int start) {
+        return (start == 0 ? "" : "…") + oneLine(text.substring(start));
     }
 
     private static boolean isValue(Object message) {

@@ -20,7 +20,7 @@ public final class SpecTemplates {
 
     /** Converts labels to the map that templates read. */
     public static Map<String, String> labels(List<Label> labels) {
-        return labels.stream().collect(Collectors.toMap(Label::getKey, Label::getValue));
+        return labels.stream().collect(Collectors.toMap(Label::getKey, Label::getValue, (first, _) -> first));
     }
 
     /** Returns every value that may hold a template. */

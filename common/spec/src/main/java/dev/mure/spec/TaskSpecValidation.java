@@ -1,10 +1,6 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.checkDuration;
-import static dev.mure.spec.SpecValidation.checkLabels;
-import static dev.mure.spec.SpecValidation.checkText;
 import static dev.mure.spec.SpecValidation.quoted;
-import static dev.mure.spec.SpecValidation.require;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
@@ -21,7 +17,6 @@ import dev.mure.v1.TaskSpec;
 import java.math.BigDecimal;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -43,157 +38,180 @@ final class TaskSpecValidation {
     private static final Pattern SIGNAL =
             Pattern.compile("(?:SIG)?(?:HUP|INT|QUIT|ILL|TRAP|ABRT|IOT|BUS|FPE|KILL|USR1|SEGV|USR2|PIPE"
                     + "|ALRM|TERM|STKFLT|CHLD|CLD|CONT|STOP|TSTP|TTIN|TTOU|URG|XCPU|XFSZ|VTALRM|PROF|WINCH|IO|POLL|PWR|SYS"
-                    + "|RTMIN(?:\\+(?:[1-9]|1[0-5]))?|RTMAX(?:-(?:[1-9]|1[0-4]))?)|[1-9]|[1-5][0-9]|6[0-4]");
+                    + "|RTMIN(?:\\+(?:[1-9]|1[0-5]))?|RTMAX(?:-(?:[1-9]|1[0-4]))?)|[1-9]|[1-5][0-9]|6[0-4]",
+                    Pattern.CASE_INSENSITIVE);
 
     private TaskSpecValidation() {}
 
-    /**
-     * Checks a task spec.
-     *
-     * @throws InvalidSpecException with the first fault found
-     */
-    static void check(TaskSpec task) throws InvalidSpecException {
-        checkContainer(task.getContainer());
-        checkRestart(task.getRestart());
-        checkPlacement(task.getPlacement());
-        checkResources(task.getResources());
-        EngineValidation.check(task);
+    static void check(TaskSpec task, Checker check) {
+        checkContainer(task.getContainer(), check.field("container"));
+        checkRestart(task.getRestart(), check.field("restart"));
+        checkPlacement(task.getPlacement(), check.field("placement"));
+        checkResources(task.getResources(), check.field("resources"));
+        EngineValidation.check(task, check);
     }
 
-    private static void checkContainer(ContainerSpec container) throws InvalidSpecException {
-        SpecValidation.checkImage(container.getImage());
+    static void checkImage(String image, Checker container) {
+        container.field("image", "image").require(ImageReference.isValid(image), image.isEmpty()
+                ? "image reference must be provided, for example redis:3.0.6"
+                : quoted(image) + " is not a valid repository/tag: use [HOST[:PORT]/]NAME[:TAG][@DIGEST],"
+                        + " the name in lower case");
+    }
+
+    private static void checkContainer(ContainerSpec container, Checker check) {
+        checkImage(container.getImage(), check);
         for (String variable : container.getEnvList()) {
-            require(variable.indexOf('=') > 0, "env: " + quoted(variable) + " is not of the form KEY=value");
+            check.field("env", "env").require(variable.indexOf('=') > 0,
+                    quoted(variable) + " is not of the form KEY=value");
         }
-        require(container.getDir().isEmpty() || container.getDir().startsWith("/"),
-                "dir: " + quoted(container.getDir()) + " must be an absolute path");
-        require(container.getHostname().isEmpty()
-                || (container.getHostname().length() <= MAX_HOSTNAME
-                        && HOSTNAME.matcher(container.getHostname()).matches()),
-                "hostname: " + quoted(container.getHostname()) + " is not a valid host name of at most " + MAX_HOSTNAME
-                        + " characters");
-        checkLabels("container labels", container.getLabelsList());
-        require(container.getStopSignal().isEmpty() || SIGNAL.matcher(container.getStopSignal()).matches(),
-                "stop-signal: " + quoted(container.getStopSignal())
-                        + " is not a signal: use a name such as SIGTERM or a number");
-        checkDuration("stop-grace-period", container.getStopGracePeriod());
-        checkHealth(container.getHealth());
-        FileTargets.check(container);
-        MountValidation.check(container.getMountsList());
-        checkTexts(container);
+        String dir = container.getDir();
+        check.field("dir", "dir").require(dir.isEmpty() || dir.startsWith("/"),
+                quoted(dir) + " must be an absolute path");
+        String hostname = container.getHostname();
+        check.field("hostname", "hostname").require(
+                hostname.isEmpty() || (hostname.length() <= MAX_HOSTNAME && HOSTNAME.matcher(hostname).matches()),
+                quoted(hostname) + " is not a valid host name of at most " + MAX_HOSTNAME + " characters");
+        check.field("labels", "container labels").labels(container.getLabelsList());
+        String signal = container.getStopSignal();
+        check.field("stop_signal", "stop-signal").require(signal.isEmpty() || SIGNAL.matcher(signal).matches(),
+                quoted(signal) + " is not a signal: use a name such as SIGTERM or a number");
+        check.field("stop_grace_period", "stop-grace-period").duration(container.getStopGracePeriod());
+        checkHealth(container.getHealth(), check.field("health"));
+        FileTargets.check(container, check);
+        MountValidation.check(container.getMountsList(), check.field("mounts", "mount"));
+        checkTexts(container, check);
     }
 
     /** Whatever else a container has. */
-    private static void checkTexts(ContainerSpec container) throws InvalidSpecException {
+    private static void checkTexts(ContainerSpec container, Checker check) {
         for (FieldDescriptor field : ContainerSpec.getDescriptor().getFields()) {
             if (field.getJavaType() == FieldDescriptor.JavaType.STRING) {
                 Object value = container.getField(field);
                 List<?> texts = value instanceof List<?> list ? list : List.of(value);
-                checkText(field.getName().replace('_', '-'), texts.stream().map(String.class::cast).toList());
+                check.field(field.getName(), field.getName().replace('_', '-'))
+                        .texts(texts.stream().map(String.class::cast).toList());
             }
         }
     }
 
-    private static void checkHealth(HealthConfig health) throws InvalidSpecException {
-        checkText("health-cmd", health.getTestList());
-        checkHealthTime("health-interval", health.getInterval());
-        checkHealthTime("health-timeout", health.getTimeout());
-        checkHealthTime("health-start-period", health.getStartPeriod());
-        checkHealthTime("health-start-interval", health.getStartInterval());
-        require(health.getRetries() >= 0, "health-retries: " + Integer.toUnsignedString(health.getRetries())
-                + " is too many");
+    private static void checkHealth(HealthConfig health, Checker check) {
+        Checker test = check.field("test", "health-cmd");
+        test.texts(health.getTestList());
+        checkHealthTime(health.getInterval(), check.field("interval", "health-interval"));
+        checkHealthTime(health.getTimeout(), check.field("timeout", "health-timeout"));
+        checkHealthTime(health.getStartPeriod(), check.field("start_period", "health-start-period"));
+        checkHealthTime(health.getStartInterval(), check.field("start_interval", "health-start-interval"));
+        check.field("retries", "health-retries").require(health.getRetries() >= 0,
+                Integer.toUnsignedString(health.getRetries()) + " is too many");
         String kind = health.getTestCount() == 0 ? "" : health.getTest(0);
         switch (kind) {
-            case "" -> require(health.getTestCount() == 0, "health-cmd: the first word must be NONE, CMD or CMD-SHELL");
-            case "NONE" -> require(health.equals(HealthConfig.newBuilder().addTest("NONE").build()),
-                    "no-healthcheck: conflicts with every other health option: leave one of them out");
-            case "CMD" -> require(health.getTestCount() > 1 && !health.getTest(1).isEmpty(),
-                    "health-cmd: CMD needs the words of a command");
-            case "CMD-SHELL" -> require(health.getTestCount() == 2 && !health.getTest(1).isBlank(),
-                    "health-cmd: CMD-SHELL needs one line for the shell");
-            default -> throw new InvalidSpecException(
-                    "health-cmd: " + quoted(kind) + " is not a kind of check: use NONE, CMD or CMD-SHELL");
+            case "" -> test.require(health.getTestCount() == 0, "the first word must be NONE, CMD or CMD-SHELL");
+            case "NONE" -> {
+                // The other settings are unused, as when an override file turns a check off.
+            }
+            case "CMD" -> test.require(health.getTestCount() > 1 && !health.getTest(1).isEmpty(),
+                    "CMD needs the words of a command");
+            case "CMD-SHELL" -> {
+                test.require(health.getTestCount() > 1 && !health.getTest(1).isBlank(),
+                        "CMD-SHELL needs one line for the shell");
+                test.warnIf(health.getTestCount() > 2, "the shell runs only the first word after CMD-SHELL and gets"
+                        + " the others as $0, $1 …, as with Docker: write the command as one string, or use CMD");
+            }
+            default -> test.fail(quoted(kind) + " is not a kind of check: use NONE, CMD or CMD-SHELL");
         }
     }
 
-    private static void checkHealthTime(String where, Duration time) throws InvalidSpecException {
-        checkDuration(where, time);
-        require(Durations.compare(time, Durations.ZERO) == 0 || Durations.compare(time, MIN_HEALTH_TIME) >= 0,
-                where + ": " + Durations.toString(time) + " is too short: use 0 or at least 1ms");
+    private static void checkHealthTime(Duration time, Checker check) {
+        if (check.duration(time)) {
+            check.require(Durations.compare(time, Durations.ZERO) == 0 || Durations.compare(time, MIN_HEALTH_TIME) >= 0,
+                    Durations.toString(time) + " is too short: use 0 or at least 1ms");
+        }
     }
 
-    private static void checkRestart(RestartPolicy restart) throws InvalidSpecException {
-        require(restart.getCondition() != RestartPolicy.Condition.UNRECOGNIZED,
-                "restart condition: not known to this manager: use NONE, ON_FAILURE or ANY");
-        checkDuration("restart-delay", restart.getDelay());
-        checkDuration("restart-window", restart.getWindow());
-        checkDuration("restart-max-delay", restart.getMaxDelay());
+    private static void checkRestart(RestartPolicy restart, Checker check) {
+        check.field("condition", "restart condition").require(
+                restart.getCondition() != RestartPolicy.Condition.UNRECOGNIZED,
+                "not known to this manager: use NONE, ON_FAILURE or ANY");
+        check.field("delay", "restart-delay").duration(restart.getDelay());
+        check.field("window", "restart-window").duration(restart.getWindow());
+        check.field("max_delay", "restart-max-delay").duration(restart.getMaxDelay());
     }
 
-    private static void checkPlacement(Placement placement) throws InvalidSpecException {
-        require(placement.getConstraintsCount() <= SpecLimits.CONSTRAINTS, "constraint: "
-                + placement.getConstraintsCount() + " are too many: at most " + SpecLimits.CONSTRAINTS);
-        checkPreferences(placement.getPreferencesList());
-        checkText("constraint", placement.getConstraintsList());
+    private static void checkPlacement(Placement placement, Checker check) {
+        Checker constraints = check.field("constraints", "constraint");
+        constraints.atMost(placement.getConstraintsCount(), SpecLimits.CONSTRAINTS);
+        checkPreferences(placement.getPreferencesList(), check.field("preferences", "placement-pref"));
         for (String constraint : placement.getConstraintsList()) {
-            Optional<String> fault = Constraints.fault(constraint);
-            if (fault.isPresent()) {
-                throw new InvalidSpecException("constraint: " + fault.get());
+            Checker entry = constraints.entry(constraint);
+            if (entry.texts(List.of(constraint))) {
+                Constraints.fault(constraint).ifPresent(entry::fail);
             }
         }
     }
 
-    private static void checkPreferences(List<PlacementPreference> preferences) throws InvalidSpecException {
-        require(preferences.size() <= SpecLimits.CONSTRAINTS,
-                "placement-pref: " + preferences.size() + " are too many: at most " + SpecLimits.CONSTRAINTS);
+    private static void checkPreferences(List<PlacementPreference> preferences, Checker check) {
+        check.atMost(preferences.size(), SpecLimits.CONSTRAINTS);
         for (PlacementPreference preference : preferences) {
             String over = preference.getSpread().getSpreadDescriptor();
-            checkText("placement-pref", List.of(over));
-            require(over.startsWith(NODE_LABEL) && over.length() > NODE_LABEL.length(),
-                    "placement-pref: tasks can't be spread over " + quoted(over) + ": use " + NODE_LABEL + "LABEL");
+            Checker entry = check.entry(over);
+            entry.texts(List.of(over));
+            entry.warnIf(!over.startsWith(NODE_LABEL) || over.equals(NODE_LABEL), "spreading over " + quoted(over)
+                    + " has no effect: tasks are spread over nodes in any case, and over groups of nodes with "
+                    + NODE_LABEL + "LABEL");
         }
     }
 
-    private static void checkResources(Resources resources) throws InvalidSpecException {
+    private static void checkResources(Resources resources, Checker check) {
         ResourceAmounts limits = resources.getLimits();
         ResourceAmounts reservations = resources.getReservations();
-        checkAmounts("limit-", limits);
-        checkAmounts("reserve-", reservations);
-        require(limits.getPids() >= 0, "limit-pids: " + limits.getPids() + " is too few");
-        require(reservations.getPids() == 0, "limit-pids: processes can be limited, not reserved");
-        require(limits.getGenericResourcesCount() == 0,
-                "generic-resource: what nodes declare can be reserved, not limited");
-        checkGeneric(reservations.getGenericResourcesList());
-        require(!resources.hasSwapBytes() || limits.getMemoryBytes() > 0,
-                "memory-swap: swap is counted beside a memory limit: give limit-memory as well");
-        require(resources.getSwapBytes() >= -1, "memory-swap: use a number of bytes, or -1 for no limit");
-        require(resources.getMemorySwappiness() >= 0 && resources.getMemorySwappiness() <= 100,
-                "memory-swappiness: " + resources.getMemorySwappiness() + " is not possible: use 0 to 100");
+        checkAmounts("limit-", limits, check.field("limits"));
+        checkAmounts("reserve-", reservations, check.field("reservations"));
+        check.field("limits.pids", "limit-pids").require(limits.getPids() >= -1,
+                limits.getPids() + " is too few: use 0 or -1 for no limit");
+        check.field("reservations.pids", "limit-pids").require(reservations.getPids() == 0,
+                "processes can be limited, not reserved");
+        check.field("limits.generic_resources", "generic-resource").require(limits.getGenericResourcesCount() == 0,
+                "what nodes declare can be reserved, not limited");
+        checkGeneric(reservations.getGenericResourcesList(),
+                check.field("reservations.generic_resources", "generic-resource"));
+        Checker swap = check.field("swap_bytes", "memory-swap");
+        swap.require(!resources.hasSwapBytes() || limits.getMemoryBytes() > 0,
+                "swap is counted beside a memory limit: give " + check.term("limit-memory", "mem_limit") + " as well");
+        swap.require(resources.getSwapBytes() >= -1, "use a number of bytes, or -1 for no limit");
+        check.field("memory_swappiness", "memory-swappiness").require(
+                resources.getMemorySwappiness() >= 0 && resources.getMemorySwappiness() <= 100,
+                resources.getMemorySwappiness() + " is not possible: use 0 to 100");
     }
 
-    private static void checkGeneric(List<GenericResource> resources) throws InvalidSpecException {
-        Set<String> kinds = new HashSet<>();
+    private static void checkGeneric(List<GenericResource> resources, Checker check) {
+        Set<String> counted = new HashSet<>();
         for (GenericResource resource : resources) {
-            String kind = resource.getDiscreteResourceSpec().getKind();
-            require(!resource.hasNamedResourceSpec(),
-                    "generic-resource: a service can ask for a number of a kind, not for certain ones");
-            require(GENERIC_KIND.matcher(kind).matches(), "generic-resource: " + quoted(kind)
-                    + " is not the name of a kind: use letters, digits, '-', '_' and '.'");
-            require(resource.getDiscreteResourceSpec().getValue() > 0, "generic-resource: " + kind + " needs a number");
-            require(kinds.add(kind), "generic-resource: " + kind + " is given twice");
+            boolean named = resource.hasNamedResourceSpec();
+            String kind = GenericResourceKind.of(resource);
+            Checker entry = check.entry(kind);
+            if (!entry.require(GENERIC_KIND.matcher(kind).matches(),
+                    quoted(kind) + " is not the name of a kind: use letters, digits, '-', '_' and '.'")) {
+                continue;
+            }
+            entry.warnIf(named, "a task gets any free " + kind + ", not necessarily "
+                    + quoted(resource.getNamedResourceSpec().getValue()) + ": ask for a number of them");
+            entry.require(named || resource.getDiscreteResourceSpec().getValue() > 0, kind + " needs a number");
+            entry.require(named || counted.add(kind), kind + " is given twice");
         }
     }
 
-    private static void checkAmounts(String flags, ResourceAmounts amounts) throws InvalidSpecException {
+    private static void checkAmounts(String flags, ResourceAmounts amounts, Checker check) {
         long nanoCpus = amounts.getNanoCpus();
-        require(nanoCpus == 0 || nanoCpus >= MIN_NANO_CPUS,
-                flags + "cpu: invalid cpu value " + cpus(nanoCpus) + ": Must be at least 0.001");
-        require(nanoCpus <= MAX_NANO_CPUS, flags + "cpu: invalid cpu value " + cpus(nanoCpus) + ": Must be at most "
-                + cpus(MAX_NANO_CPUS));
+        Checker cpu = check.field("nano_cpus", flags + "cpu");
+        cpu.require(nanoCpus == 0 || nanoCpus >= MIN_NANO_CPUS,
+                "invalid cpu value " + cpus(nanoCpus) + ": Must be at least 0.001");
+        cpu.require(nanoCpus <= MAX_NANO_CPUS,
+                "invalid cpu value " + cpus(nanoCpus) + ": Must be at most " + cpus(MAX_NANO_CPUS));
         long bytes = amounts.getMemoryBytes();
-        require(bytes == 0 || bytes >= MIN_MEMORY_BYTES,
-                flags + "memory: invalid memory value " + bytes + ": Must be at least 4MiB");
-        require(bytes <= MAX_MEMORY_BYTES, flags + "memory: invalid memory value " + bytes + ": Must be at most 1PiB");
+        Checker memory = check.field("memory_bytes", flags + "memory");
+        memory.require(bytes == 0 || bytes >= MIN_MEMORY_BYTES,
+                "invalid memory value " + bytes + ": Must be at least 4MiB");
+        memory.require(bytes <= MAX_MEMORY_BYTES, "invalid memory value " + bytes + ": Must be at most 1PiB");
     }
 
     private static String cpus(long nanoCpus) {

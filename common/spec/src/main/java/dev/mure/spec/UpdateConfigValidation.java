@@ -1,16 +1,12 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.checkDuration;
-import static dev.mure.spec.SpecValidation.checkShare;
-import static dev.mure.spec.SpecValidation.require;
-
-import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.v1.SetRollout;
 import dev.mure.v1.Share;
 import dev.mure.v1.UpdateConfig;
+import java.util.EnumMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 
 /**
  * Checks how a revision is to be rolled out. The same rules hold for an update, for a rollback (which SwarmKit leaves unchecked) and for what is changed under way.
@@ -19,26 +15,24 @@ import java.util.Optional;
  */
 public record UpdateConfigValidation(String flags) {
 
-    /**
-     * Checks a whole config.
-     *
-     * @throws InvalidSpecException with the first fault found
-     */
-    public void check(UpdateConfig config) throws InvalidSpecException {
+    void check(UpdateConfig config, Checker check) {
         if (config.hasParallelism()) {
-            checkShare(flags + "parallelism", config.getParallelism(), 0);
+            field("parallelism", check).share(config.getParallelism(), 0);
         }
-        checkDuration(flags + "delay", config.getDelay());
-        checkDuration(flags + "monitor", config.getMonitor());
-        checkDuration(flags + "min-healthy", config.getMinHealthy());
-        checkDuration(flags + "start-deadline", config.getStartDeadline());
-        checkDuration(flags + "progress-deadline", config.getProgressDeadline());
-        checkFailureAction(config.getFailureAction());
-        checkRatio(config.getMaxFailureRatio());
-        require(config.getOrder() != UpdateConfig.Order.UNRECOGNIZED,
-                flags + "order: not known to this manager: use STOP_FIRST, START_FIRST or AUTO");
-        checkCanary(config);
-        checkStages(config.getPauseAfterList());
+        field("delay", check).duration(config.getDelay());
+        field("monitor", check).duration(config.getMonitor());
+        field("min_healthy", check).duration(config.getMinHealthy());
+        field("start_deadline", check).duration(config.getStartDeadline());
+        field("progress_deadline", check).duration(config.getProgressDeadline());
+        field("failure_action", check).require(config.getFailureAction() != UpdateConfig.FailureAction.UNRECOGNIZED,
+                "not known to this manager: use PAUSE, CONTINUE or ROLLBACK");
+        float ratio = config.getMaxFailureRatio();
+        field("max_failure_ratio", check).require(ratio >= 0 && ratio <= 1,
+                ratio + " cannot be less than 0 or bigger than 1");
+        field("order", check).require(config.getOrder() != UpdateConfig.Order.UNRECOGNIZED,
+                "not known to this manager: use STOP_FIRST, START_FIRST or AUTO");
+        checkCanary(config, check);
+        checkStages(config.getPauseAfterList(), field("pause_after", check));
     }
 
     /**
@@ -47,8 +41,9 @@ public record UpdateConfigValidation(String flags) {
      * @throws InvalidSpecException with the first fault found
      */
     public void check(SetRollout changes) throws InvalidSpecException {
-        require(!changes.equals(SetRollout.getDefaultInstance()),
-                "set: say what to change, for example the parallelism");
+        if (changes.equals(SetRollout.getDefaultInstance())) {
+            throw new InvalidSpecException("set: say what to change, for example the parallelism");
+        }
         UpdateConfig.Builder config = UpdateConfig.newBuilder()
                 .setDelay(changes.getDelay())
                 .setMonitor(changes.getMonitor())
@@ -60,47 +55,40 @@ public record UpdateConfigValidation(String flags) {
         if (changes.hasParallelism()) {
             config.setParallelism(changes.getParallelism());
         }
-        check(config.build());
+        Checker.enforce(check -> check(config.build(), check));
     }
 
-    private void checkFailureAction(UpdateConfig.FailureAction action) throws InvalidSpecException {
-        require(action != UpdateConfig.FailureAction.UNRECOGNIZED,
-                flags + "failure-action: not known to this manager: use PAUSE, CONTINUE or ROLLBACK");
+    private Checker field(String name, Checker config) {
+        return config.field(name, flags + name.replace('_', '-'));
     }
 
-    private void checkRatio(float ratio) throws InvalidSpecException {
-        require(ratio >= 0 && ratio <= 1,
-                flags + "max-failure-ratio: " + ratio + " cannot be less than 0 or bigger than 1");
-    }
-
-    private void checkCanary(UpdateConfig config) throws InvalidSpecException {
+    private void checkCanary(UpdateConfig config, Checker check) {
         if (config.hasCanary()) {
-            checkShare(flags + "canary", config.getCanary(), 1);
+            field("canary", check).share(config.getCanary(), 1);
         }
-        Duration wait = config.getCanaryWait();
-        checkDuration(flags + "canary-wait", wait);
-        require(config.hasCanary() || Durations.compare(wait, Durations.ZERO) == 0,
-                flags + "canary-wait: there is no canary to wait for: give " + flags + "canary as well");
+        Checker wait = field("canary_wait", check);
+        if (wait.duration(config.getCanaryWait())) {
+            wait.require(config.hasCanary() || Durations.compare(config.getCanaryWait(), Durations.ZERO) == 0,
+                    "there is no canary to wait for: give " + check.term(flags, "") + "canary as well");
+        }
     }
 
     /**
      * A stage that does not lie behind the one before it would never be seen. How numbers and percentages lie depends on the size of
      * the service, so they are compared among themselves.
      */
-    private void checkStages(List<Share> stages) throws InvalidSpecException {
-        String where = flags + "pause-after";
-        require(stages.size() <= SpecLimits.STAGES,
-                where + ": " + stages.size() + " stages are too many: at most " + SpecLimits.STAGES);
-        for (int i = 0; i < stages.size(); i++) {
-            Share stage = stages.get(i);
-            checkShare(where, stage, 1);
-            Optional<Share> before = stages.subList(0, i)
-                    .stream()
-                    .filter(other -> other.getKindCase() == stage.getKindCase())
-                    .reduce((one, next) -> next);
-            require(before.filter(other -> size(stage) <= size(other)).isEmpty(), where + ": " + text(stage)
-                    + " comes after " + before.map(UpdateConfigValidation::text).orElse("")
-                    + ": each stage must be greater than the one before");
+    private static void checkStages(List<Share> stages, Checker check) {
+        if (!check.require(stages.size() <= SpecLimits.STAGES,
+                stages.size() + " stages are too many: at most " + SpecLimits.STAGES)) {
+            return;
+        }
+        Map<Share.KindCase, Share> latest = new EnumMap<>(Share.KindCase.class);
+        for (Share stage : stages) {
+            Share before = check.share(stage, 1) ? latest.put(stage.getKindCase(), stage) : null;
+            if (before != null && size(stage) <= size(before)) {
+                check.fail(text(stage) + " comes after " + text(before)
+                        + ": each stage must be greater than the one before");
+            }
         }
     }
 

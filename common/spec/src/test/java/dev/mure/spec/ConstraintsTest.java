@@ -106,9 +106,9 @@ class ConstraintsTest {
         "node.id== | \"node.id==\" has no value: write one behind the operator",
         "node.id==ä | \"node.id==ä\" has a value that can't be compared: use letters, digits, blanks and"
                 + " : - _ . * ( ) ? + [ ] \\ ^ $ | /",
-        "zone==a | \"zone==a\" has a key that is not known: use node.id, node.hostname, node.role, node.platform.os,"
+        "zone==a | \"zone==a\" has a key that is not known: use node.id, node.hostname, node.ip, node.role, node.platform.os,"
                 + " node.platform.arch or node.labels.LABEL",
-        "node.labels.==a | \"node.labels.==a\" has a key that is not known: use node.id, node.hostname, node.role,"
+        "node.labels.==a | \"node.labels.==a\" has a key that is not known: use node.id, node.hostname, node.ip, node.role,"
                 + " node.platform.os, node.platform.arch or node.labels.LABEL",
         "engine.labels.ssd==1 | \"engine.labels.ssd==1\" asks for a label of the engine, which is not known to managers:"
                 + " label the node with `node update --label-add` and use node.labels.LABEL",

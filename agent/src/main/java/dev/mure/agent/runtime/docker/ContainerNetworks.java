@@ -11,8 +11,11 @@ import dev.mure.agent.runtime.RuntimeFailure;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.v1.DnsConfig;
+import dev.mure.v1.NetworkAttachment;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Puts containers into the networks of their tasks. An engine takes only one of them when it makes a container; the others follow before the
@@ -22,6 +25,8 @@ final class ContainerNetworks {
 
     /** With it a container has no network of its own. */
     static final String NODES_OWN = "host";
+    /** Built-in networks that exclude all others. {@code bridge} needs no mode: it is the engine's default. */
+    private static final Set<String> EXCLUSIVE_MODES = Set.of(NODES_OWN, "none");
     /**
      * Engines take the machine's own options where there are none. With any {@code ndots} among them, 0 as well, they ask nobody for names without a
      * dot that they don't know themselves, such as services. This one is what holds anyway.
@@ -45,8 +50,10 @@ final class ContainerNetworks {
         if (dns.getNameserversCount() > 0) {
             host.withDns(dns.getNameserversList());
         }
-        if (request.task().getNetworksList().stream().anyMatch(network -> network.getTarget().equals(NODES_OWN))) {
-            host.withNetworkMode(NODES_OWN);
+        Optional<String> mode = request.task().getNetworksList().stream().map(NetworkAttachment::getTarget)
+                .filter(EXCLUSIVE_MODES::contains).findFirst();
+        if (mode.isPresent()) {
+            host.withNetworkMode(mode.get());
         } else if (!attachments.networks().isEmpty()) {
             Attachment first = attachments.networks().getFirst();
             // Ours asks the task's own for all names but those of services.

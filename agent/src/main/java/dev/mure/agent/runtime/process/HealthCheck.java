@@ -4,6 +4,7 @@ import com.google.protobuf.Duration;
 import dev.mure.agent.runtime.RuntimeFailure;
 import dev.mure.v1.HealthConfig;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * How a task's health is checked; as in Docker where nothing else is said.
@@ -61,8 +62,8 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
         if (kind.equals("CMD") && !rest.isEmpty()) {
             return List.copyOf(rest);
         }
-        if (kind.equals("CMD-SHELL") && rest.size() == 1) {
-            return List.of("/bin/sh", "-c", rest.getFirst());
+        if (kind.equals("CMD-SHELL") && !rest.isEmpty()) {
+            return Stream.concat(Stream.of("/bin/sh", "-c"), rest.stream()).toList();
         }
         throw new RuntimeFailure(whose, "Invalid health check " + test
                 + " (expected: NONE, CMD and a command, or CMD-SHELL and one line)");

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntSupplier;
@@ -226,7 +227,7 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         if (wanted.isEmpty()) {
             return "TERM";
         }
-        var matcher = SIGNAL.matcher(wanted);
+        var matcher = SIGNAL.matcher(wanted.toUpperCase(Locale.ROOT));
         if (!matcher.matches()) {
             throw new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, "Invalid signal: " + wanted);
         }

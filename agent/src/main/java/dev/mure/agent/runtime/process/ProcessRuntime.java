@@ -55,6 +55,8 @@ public final class ProcessRuntime implements ContainerRuntime {
             "container.env", "container.dir", "container.user", "container.init", "container.stop_signal",
             "container.stop_grace_period", "container.health", "container.secrets", "container.configs",
             KernelLimits.ULIMITS, KernelLimits.OOM_SCORE);
+    /** Plain processes share the node's network, so they cannot be cut off from it. */
+    private static final String NO_NETWORK = "networks.target=none";
     private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
     /** A process that is not our child can't be waited for, only looked at. */
     private static final Duration ADOPTED_LOOK = Duration.ofMillis(50);
@@ -112,7 +114,7 @@ public final class ProcessRuntime implements ContainerRuntime {
 
     @Override
     public RuntimeDescription describe() {
-        SpecSupport support = SpecSupport.honouring(HONOURED).without(limits.missing());
+        SpecSupport support = SpecSupport.honouring(HONOURED).without(limits.missing()).without(NO_NETWORK);
         return new RuntimeDescription("process", version,
                 memory.isPresent() ? support : support.without("container.secrets", "container.configs"), true);
     }

@@ -139,8 +139,6 @@ public final class Lookup {
 
     /** Docker prints the word bare; whatever does not look like one is quoted. */
     public static String plain(String reference) {
-        String quoted = SpecValidation.quoted(reference);
-        String inner = quoted.substring(1, quoted.length() - 1);
-        return inner.equals(reference) && !reference.contains(" ") ? reference : quoted;
+        return SpecValidation.plain(reference);
     }
 }

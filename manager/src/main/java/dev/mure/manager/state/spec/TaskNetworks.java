@@ -22,14 +22,14 @@ public final class TaskNetworks {
 
     private TaskNetworks() {}
 
-    /** Their ids in order; none for tasks in their node's own network. */
+    /** Their ids in order; the engine's built-in networks have none. */
     public static List<String> of(TaskSpec spec) {
         return spec.getNetworksCount() == 0
                 ? List.of()
                 : spec.getNetworksList()
                         .stream()
                         .map(NetworkAttachment::getTarget)
-                        .filter(target -> !target.equals(BuiltInNetworks.HOST))
+                        .filter(target -> !BuiltInNetworks.contains(target))
                         .sorted()
                         .toList();
     }

@@ -56,11 +56,14 @@ public record Demand(long nanoCpus, long memoryBytes, SortedSet<HostPort> ports,
         if (perNode != 0) {
             counted.put(Countable.placeFor(serviceId, Integer.toUnsignedLong(perNode)), 1L);
         }
-        reserved.getGenericResourcesList()
-                .stream()
-                .map(GenericResource::getDiscreteResourceSpec)
-                .forEach(resource -> counted.merge(new Countable(resource.getKind(), 0), resource.getValue(),
-                        Long::sum));
+        for (GenericResource resource : reserved.getGenericResourcesList()) {
+            if (resource.hasNamedResourceSpec()) {
+                counted.merge(new Countable(resource.getNamedResourceSpec().getKind(), 0), 1L, Long::sum);
+            } else {
+                counted.merge(new Countable(resource.getDiscreteResourceSpec().getKind(), 0),
+                        resource.getDiscreteResourceSpec().getValue(), Long::sum);
+            }
+        }
         return counted;
     }
 

@@ -104,7 +104,7 @@ class ServiceNetworksTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', value = {
-        "none|network none not found: 'mure network ls' shows those that there are",
+        "nowhere|network nowhere not found: 'mure network ls' shows those that there are",
         "shop shop|network shop is given twice: give all its aliases at once",
         "shop id-of-shop|network shop is given twice: give all its aliases at once",
         "shop host|network host: tasks in the network of their node are in no other one: leave the others out",

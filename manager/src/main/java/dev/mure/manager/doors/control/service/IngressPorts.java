@@ -4,13 +4,12 @@ import dev.mure.manager.planning.OwnPorts;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
+import dev.mure.spec.PortClaims;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
-import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,9 +28,7 @@ final class IngressPorts {
     private static final int FIRST_FREE = 30_000;
     private static final int LAST_FREE = 32_767;
 
-    /** Who has a port on every node, and who on the nodes of its tasks. */
-    private final Map<HostPort, String> everywhere = new HashMap<>();
-    private final Map<HostPort, String> onTaskNodes = new HashMap<>();
+    private final PortClaims claims = new PortClaims();
     /** What other programs of nodes have. */
     private final Set<HostPort> others = new HashSet<>();
 
@@ -44,11 +41,8 @@ final class IngressPorts {
                 .forEach(closed -> others.add(new HostPort(closed.getProtocol(), closed.getNumber())));
         for (Service service : state.services()) {
             if (!service.getRemoved() && !service.getId().equals(serviceId)) {
-                service.getEndpoint().getPortsList()
-                        .forEach(port -> everywhere.put(HostPort.of(port), service.getName()));
-                state.currentRevision(service).map(Revision::getTask).stream()
-                        .flatMap(task -> task.getPortsList().stream())
-                        .forEach(port -> onTaskNodes.put(HostPort.of(port), service.getName()));
+                claims.add(service.getName(), service.getEndpoint().getPortsList(), state.currentRevision(service)
+                        .map(revision -> revision.getTask().getPortsList()).orElse(List.of()));
             }
         }
     }
@@ -107,24 +101,8 @@ final class IngressPorts {
     }
 
     private Optional<String> taken(ServiceSpec spec) {
-        Stream<Optional<String>> host = spec.getTask().getPortsList()
-                .stream()
-                .map(port -> taken(HostPort.of(port), everywhere, "an ingress port"));
-        Stream<Optional<String>> ingress = spec.getEndpoint().getPortsList()
-                .stream()
-                .map(HostPort::of)
-                .map(port -> taken(port, everywhere, "an ingress port")
-                        .or(() -> taken(port, onTaskNodes, "a host-published port")));
-        return Stream.concat(host, ingress).flatMap(Optional::stream).findFirst();
-    }
-
-    /** In Docker's words. */
-    private static Optional<String> taken(HostPort port, Map<HostPort, String> holders, String as) {
-        String name = port.number() + (port.protocol() == PortConfig.Protocol.UDP ? "/udp" : "");
-        return port.number() == 0
-                ? Optional.empty()
-                : Optional.ofNullable(holders.get(port))
-                        .map(holder -> "port " + name + " is already in use by service " + holder + " as " + as);
+        return claims.conflicts(spec.getEndpoint().getPortsList(), spec.getTask().getPortsList()).stream()
+                .map(PortClaims.Conflict::text).findFirst();
     }
 
     private ServiceSpec numbered(ServiceSpec spec, List<IngressPort> before) throws Refusal {
@@ -161,7 +139,7 @@ final class IngressPorts {
         PortConfig.Protocol protocol = HostPort.of(port).protocol();
         return IntStream.rangeClosed(FIRST_FREE, LAST_FREE)
                 .mapToObj(number -> new HostPort(protocol, number))
-                .filter(free -> !own.contains(free) && !everywhere.containsKey(free) && !onTaskNodes.containsKey(free)
+                .filter(free -> !own.contains(free) && !claims.contains(protocol, free.number())
                         && !others.contains(free) && !ofMure.containsKey(free.number()))
                 .findFirst();
     }

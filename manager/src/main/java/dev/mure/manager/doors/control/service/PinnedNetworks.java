@@ -7,6 +7,7 @@ import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
 import dev.mure.node.NetworkParts;
+import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
@@ -38,6 +39,9 @@ public final class PinnedNetworks {
         ServiceSpec.Builder pinned = spec.toBuilder();
         Set<String> given = new HashSet<>();
         for (NetworkAttachment.Builder network : pinned.getTaskBuilder().getNetworksBuilderList()) {
+            if (BuiltInNetworks.contains(network.getTarget())) {
+                continue;
+            }
             String word = Lookup.plain(network.getTarget());
             NamedObject found = Lookup.exact(state, KindCase.NETWORK, network.getTarget())
                     .orElseThrow(() -> new Refusal(Refusal.Kind.NOT_FOUND,

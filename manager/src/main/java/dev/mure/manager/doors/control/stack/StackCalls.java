@@ -64,7 +64,7 @@ public final class StackCalls implements ControlMethods.Subject {
 
     /** A wrong name of the stack is told as that, not as one of each service. */
     private Map<String, LookedUpImage> lookUp(DeployStackRequest request) throws Refusal, InterruptedException {
-        DeployStack.checkNames(request.getStack());
+        DeployStack.checkStructure(request.getStack());
         return images.of(request);
     }
 

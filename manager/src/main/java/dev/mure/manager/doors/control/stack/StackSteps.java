@@ -17,7 +17,7 @@ import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
-import dev.mure.spec.SpecLimits;
+import dev.mure.spec.StackValidation;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.Service;
@@ -105,10 +105,7 @@ final class StackSteps {
                 .map(new ServiceViews(series.state())::spec).mapToLong(ServiceSpec::getSerializedSize).sum();
         // Stored specs have their defaults filled in: what was taken once is to be taken again.
         long bytes = Math.max(wanted, Math.max(earlier, present) * 2 / 3);
-        RequestChecks.require(bytes <= SpecLimits.STACK_BYTES,
-                "stack " + stack.getName() + ": its services have more than "
-                        + SpecLimits.STACK_BYTES
-                        + " bytes of settings: make several stacks of it, or put long texts into configs");
+        RequestChecks.requireValid(() -> StackValidation.checkSize(stack.getName(), bytes));
     }
 
     private ServiceVersion wanted(String stack, StackService service) {
@@ -140,9 +137,6 @@ final class StackSteps {
     }
 
     private List<StackStep> ordered(List<StackStep> steps) throws Refusal {
-        List<String> circle = StackOrder.of(steps).circle();
-        RequestChecks.require(circle.isEmpty(),
-                "depends_on: these services wait for each other: " + String.join(", ", circle));
         StackOrder order = StackOrder.of(Handovers.noted(series.state(), steps));
         RequestChecks.require(order.circle().isEmpty(), "ports: these services would wait for each other, since one"
                 + " gets a port that another has now: " + String.join(", ", order.circle())

@@ -1,0 +1,64 @@
+package dev.mure.spec;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
+/** Checks the limits that hold for every request to the Control API: its size, and the length of each list and text in it. */
+public final class RequestSizes {
+
+    /** Nothing in a message can have more elements, or longer texts, than the message has bytes. */
+    private static final int HARMLESS_BYTES = Math.min(SpecLimits.ELEMENTS, SpecLimits.TEXT_BYTES);
+
+    private RequestSizes() {}
+
+    public static void check(Message request) throws InvalidSpecException {
+        Checker.enforce(check -> {
+            if (checkTotal(request, check)) {
+                checkParts(request, check);
+            }
+        });
+    }
+
+    static boolean checkTotal(Message request, Checker check) {
+        int size = request.getSerializedSize();
+        return check.require(size <= SpecLimits.REQUEST_BYTES,
+                "the request has " + size + " bytes: at most " + SpecLimits.REQUEST_BYTES + " (1 MiB) are allowed");
+    }
+
+    static void checkParts(Message message, Checker whole) {
+        if (message.getSerializedSize() <= HARMLESS_BYTES) {
+            return;
+        }
+        for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
+            Checker check = whole.field(field.getKey().getName(), field.getKey().getName());
+            Collection<?> values = field.getValue() instanceof List<?> list ? list : List.of(field.getValue());
+            if (checkLength(values, check)) {
+                values.forEach(value -> checkValue(value, check));
+            }
+        }
+    }
+
+    static boolean checkLength(Collection<?> values, Checker check) {
+        return check.require(values.size() <= SpecLimits.ELEMENTS,
+                "has " + values.size() + " elements: at most " + SpecLimits.ELEMENTS + " are allowed");
+    }
+
+    private static void checkValue(Object value, Checker check) {
+        if (value instanceof Message inner) {
+            checkParts(inner, check);
+        } else if (value instanceof String text && isTooLong(text)) {
+            check.fail(SpecValidation.quoted(text) + " is too long: at most " + SpecLimits.TEXT_BYTES
+                    + " bytes are allowed");
+        }
+    }
+
+    /** A character has at most three bytes per UTF-16 unit, so most texts need not be looked at. */
+    private static boolean isTooLong(String text) {
+        return text.length() > SpecLimits.TEXT_BYTES / 3
+                && text.getBytes(StandardCharsets.UTF_8).length > SpecLimits.TEXT_BYTES;
+    }
+}

@@ -1,0 +1,198 @@
+package dev.mure.spec;
+
+import static dev.mure.spec.SpecValidation.plain;
+import static dev.mure.spec.SpecValidation.quoted;
+
+import dev.mure.node.AddressRange;
+import dev.mure.spec.SpecProblem.Kind;
+import dev.mure.spec.SpecProblem.Syntax;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackFile;
+import dev.mure.v1.StackNetwork;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/** Checks a stack as far as that needs no cluster. */
+public final class StackValidation {
+
+    private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9])?");
+    /** A longer cycle is shown only in part. */
+    private static final int CYCLE_SHOWN = 10;
+
+    private StackValidation() {}
+
+    /**
+     * Checks names, dependencies and size. Managers check the services and other objects as they create them.
+     *
+     * @throws InvalidSpecException with the first fault found
+     */
+    public static void checkStructure(StackSpec stack) throws InvalidSpecException {
+        Checker.enforce(check -> checkStructure(stack, check));
+    }
+
+    /** Checks the bytes that the specs of a stack's services take. */
+    public static void checkSize(String stack, long bytes) throws InvalidSpecException {
+        Checker.enforce(check -> checkSize(stack, bytes, check));
+    }
+
+    public static boolean isName(String name) {
+        return NAME.matcher(name).matches();
+    }
+
+    /** Returns all errors and warnings about the stack and everything in it. */
+    public static List<SpecProblem> problems(StackSpec stack, Syntax syntax) {
+        return Checker.collect(syntax, check -> {
+            checkStructure(stack, check);
+            // A bad name of the stack would be reported again for each of its parts.
+            if (isName(stack.getName())) {
+                checkServices(stack, check);
+                checkAliases(stack, check);
+                checkNetworks(stack.getNetworksList(), check);
+                checkFiles(Kind.SECRET, stack.getSecretsList(), check);
+                checkFiles(Kind.CONFIG, stack.getConfigsList(), check);
+                RequestSizes.checkTotal(stack, check);
+            }
+        });
+    }
+
+    private static void checkStructure(StackSpec stack, Checker check) {
+        check.field("name").require(isName(stack.getName()), "stack: " + quoted(stack.getName())
+                + " is not a valid name: use 1 to 63 letters, digits and -_, first and last a letter or digit");
+        check.require(stack.getServicesCount() > 0, "stack " + stack.getName() + " has no services");
+        List<String> services = stack.getServicesList().stream().map(service -> service.getSpec().getName()).toList();
+        checkUnique(Kind.SERVICE, services, check);
+        checkUnique(Kind.SECRET, stack.getSecretsList().stream().distinct().map(StackFile::getName).toList(), check);
+        checkUnique(Kind.CONFIG, stack.getConfigsList().stream().distinct().map(StackFile::getName).toList(), check);
+        checkDependencies(stack, check);
+        checkSize(stack.getName(), stack.getServicesList().stream().mapToLong(StackService::getSerializedSize).sum(),
+                check);
+    }
+
+    private static void checkSize(String stack, long bytes, Checker check) {
+        check.field("services").require(bytes <= SpecLimits.STACK_BYTES, "stack " + stack
+                + ": its services have more than " + SpecLimits.STACK_BYTES
+                + " bytes of settings: make several stacks of it, or put long texts into configs");
+    }
+
+    private static void checkUnique(Kind kind, List<String> names, Checker check) {
+        Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        for (String name : names) {
+            check.object(kind, name).named(ObjectValidation.word(kind) + " " + plain(name)).require(seen.add(name),
+                    "is there twice: give one of them another name");
+        }
+    }
+
+    private static void checkDependencies(StackSpec stack, Checker check) {
+        Map<String, List<String>> dependencies = new LinkedHashMap<>();
+        stack.getServicesList()
+                .forEach(service -> dependencies.put(service.getSpec().getName(), service.getDependsOnList()));
+        dependencies.forEach((service, names) -> names.stream().filter(name -> !dependencies.containsKey(name))
+                .forEach(name -> check.object(Kind.SERVICE, service).field("depends_on", "service " + plain(service))
+                        .fail("depends on " + plain(name) + ", which is no service of the stack")));
+        Set<String> visited = new HashSet<>();
+        for (String service : dependencies.keySet()) {
+            checkCycles(service, dependencies, visited, check);
+        }
+    }
+
+    /** Searches depth first, and without recursion: a chain may be as long as the stack. Reports at most one cycle. */
+    private static void checkCycles(String first, Map<String, List<String>> dependencies, Set<String> visited,
+            Checker check) {
+        SequencedMap<String, Iterator<String>> path = new LinkedHashMap<>();
+        if (visited.add(first)) {
+            path.put(first, dependencies.getOrDefault(first, List.of()).iterator());
+        }
+        while (!path.isEmpty()) {
+            Map.Entry<String, Iterator<String>> last = path.lastEntry();
+            if (!last.getValue().hasNext()) {
+                path.remove(last.getKey());
+                continue;
+            }
+            String next = last.getValue().next();
+            if (path.containsKey(next)) {
+                List<String> cycle = path.keySet().stream().dropWhile(name -> !name.equals(next))
+                        .map(SpecValidation::plain).toList();
+                check.object(Kind.SERVICE, last.getKey()).field("depends_on", "depends_on").entry(next)
+                        .fail("these services wait for each other: "
+                                + String.join(", ", cycle.subList(0, Math.min(cycle.size(), CYCLE_SHOWN)))
+                                + (cycle.size() > CYCLE_SHOWN ? ", …, " : ", ") + plain(next)
+                                + check.term("", ": leave one dependency out"));
+                return;
+            }
+            if (visited.add(next)) {
+                path.put(next, dependencies.getOrDefault(next, List.of()).iterator());
+            }
+        }
+    }
+
+    private static void checkServices(StackSpec stack, Checker whole) {
+        RequestSizes.checkLength(stack.getServicesList(), whole.field("services", "services"));
+        PortClaims claims = new PortClaims();
+        for (StackService service : stack.getServicesList()) {
+            ServiceSpec spec = service.getSpec();
+            Checker check = whole.object(Kind.SERVICE, spec.getName());
+            SpecValidation.check(spec, check);
+            RequestSizes.checkParts(spec, check);
+            List<IngressPort> ingress = spec.getEndpoint().getPortsList();
+            List<PortConfig> host = spec.getTask().getPortsList();
+            claims.conflicts(ingress, host).forEach(conflict -> check.field("endpoint.ports", "publish")
+                    .entry(conflict.number()).fail(conflict.text() + ": choose another one"));
+            claims.add(spec.getName(), ingress, host);
+        }
+    }
+
+    private static void checkAliases(StackSpec stack, Checker check) {
+        Map<String, ServiceSpec> services = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        stack.getServicesList().forEach(service -> services.put(service.getSpec().getName(), service.getSpec()));
+        for (ServiceSpec spec : services.values()) {
+            for (NetworkAttachment network : spec.getTask().getNetworksList()) {
+                for (String alias : network.getAliasesList()) {
+                    ServiceSpec other = services.getOrDefault(alias, spec);
+                    boolean hides = !other.getName().equals(spec.getName()) && other.getTask().getNetworksList()
+                            .stream().anyMatch(theirs -> theirs.getTarget().equals(network.getTarget()));
+                    check.object(Kind.SERVICE, spec.getName()).field("task.networks").entry(alias).require(!hides,
+                            "alias " + alias + " would hide service " + other.getName() + " in network "
+                                    + network.getTarget() + ": use another name");
+                }
+            }
+        }
+    }
+
+    private static void checkNetworks(List<StackNetwork> networks, Checker whole) {
+        record Subnet(String network, AddressRange range) {}
+        List<Subnet> subnets = new ArrayList<>();
+        for (StackNetwork network : networks) {
+            Checker check = whole.object(Kind.NETWORK, network.getName());
+            ObjectValidation.checkNetwork(network.getName(), network.getLabelsList(), network.getNetwork(), check);
+            AddressRange.parse(network.getNetwork().getSubnet()).ifPresent(range -> {
+                subnets.stream().filter(other -> other.range().overlaps(range)).findFirst()
+                        .ifPresent(other -> check.field("network.subnet").fail(range + " overlaps " + other.range()
+                                + " of network " + other.network() + ": use another range"));
+                subnets.add(new Subnet(network.getName(), range));
+            });
+        }
+    }
+
+    private static void checkFiles(Kind kind, List<StackFile> files, Checker whole) {
+        for (StackFile file : files) {
+            Checker check = whole.object(kind, file.getName());
+            ObjectValidation.checkFileName(kind, file.getName(), check);
+            ObjectValidation.checkFileContent(kind, file.getName(), file.getData(), file.getTemplateDriver(), check);
+            check.field("labels", "labels").labels(file.getLabelsList());
+        }
+    }
+}

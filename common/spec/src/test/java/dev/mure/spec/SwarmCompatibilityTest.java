@@ -1,0 +1,75 @@
+package dev.mure.spec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.TextFormat;
+import dev.mure.v1.Node;
+import dev.mure.v1.Placement;
+import dev.mure.v1.ServiceSpec;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Specs that SwarmKit accepts. */
+class SwarmCompatibilityTest {
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            task { container { health { test: ['CMD-SHELL', 'pg_isready', '-U', 'postgres'] } } } | the shell runs only the first word
+            task { container { health { test: 'NONE' interval { seconds: 5 } retries: 2 } } }     |
+            task { placement { preferences { spread { spread_descriptor: 'node.id' } } } }        | spreading over "node.id" has no effect
+            task { placement { preferences { spread { spread_descriptor: 'engine.labels.a' } } } } | has no effect
+            global {} task { placement { max_replicas: 1 } }                                      |
+            task { placement { constraints: 'node.ip != 10.0.0.0/24' } }                          |
+            task { resources { reservations { generic_resources { named_resource_spec { kind: 'gpu' value: 'a' } } } } } | any free gpu
+            task { resources { limits { pids: -1 } } }                                            |
+            task { networks { target: 'host' } }                                                  |
+            task { networks { target: 'bridge' } } endpoint { ports { target_port: 80 } }         |
+            task { networks { target: 'bridge' } networks { target: 'shop' } }                    | do not join the engine's bridge
+            task { container { stop_signal: 'sigquit' capability_add: 'net_admin' } }             |
+            task { container { dns { options: 'ndots:2' } } networks { target: 'shop' } }         | "ndots:2" is left out
+            global_job {} rollback { delay { seconds: 1 } }                                       | rollback config of a job has no effect
+            """)
+    void accepts(String fields, String warning) throws Exception {
+        ServiceSpec spec = spec(fields);
+
+        SpecValidation.check(spec);
+        SpecValidation.check(SpecDefaults.complete(spec));
+
+        if (warning == null) {
+            assertThat(SpecValidation.warnings(spec)).isEmpty();
+        } else {
+            assertThat(SpecValidation.warnings(spec)).singleElement().asString().contains(warning);
+        }
+    }
+
+    @Test
+    void dropsNdotsOnlyWhereItWouldHideServices() throws Exception {
+        String dns = "container { dns { options: ['ndots:2', 'rotate'] } }";
+
+        assertThat(SpecDefaults.complete(spec("task { " + dns + " networks { target: 'shop' } }")).getTask()
+                .getContainer().getDns().getOptionsList()).containsExactly("rotate");
+        assertThat(SpecDefaults.complete(spec("task { " + dns + " networks { target: 'host' } }")).getTask()
+                .getContainer().getDns().getOptionsList()).containsExactly("ndots:2", "rotate");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.5:7946, node.ip==10.0.0.5, true", "10.0.0.5:7946, node.ip==10.0.0.50, false",
+        "10.0.0.5:7946, node.ip==10.0.0.0/24, true", "10.0.1.5:7946, node.ip!=10.0.0.0/24, true",
+        "[fd00::1]:7946, node.ip==FD00:0::1, true", "[fd00::1]:7946, node.ip==10.0.0.0/8, false",
+        "10.0.0.5:7946, node.ip==fd00::1, false", "db.test:7946, node.ip==10.0.0.5, false",
+        "'', node.ip!=10.0.0.5, true"})
+    void comparesTheAddressOfANode(String address, String constraint, boolean met) {
+        Node.Builder node = Node.newBuilder();
+        node.getDescriptionBuilder().setTrafficAddress(address);
+
+        assertThat(Constraints.met(Placement.newBuilder().addConstraints(constraint).build(), node.build()))
+                .isEqualTo(met);
+    }
+
+    private static ServiceSpec spec(String fields) throws TextFormat.ParseException {
+        ServiceSpec.Builder spec = TextFormat.parse(fields, ServiceSpec.class).toBuilder().setName("web");
+        spec.getTaskBuilder().getContainerBuilder().setImage("web:1");
+        return spec.build();
+    }
+}

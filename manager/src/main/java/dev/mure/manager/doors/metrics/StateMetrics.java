@@ -1,6 +1,7 @@
 package dev.mure.manager.doors.metrics;
 
 import dev.mure.manager.doors.control.service.ServiceViews;
+import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.DiskUse;
@@ -47,7 +48,7 @@ public final class StateMetrics {
         metrics.gauges("mure_rollouts", "Services by the state of their newest rollout.", "state",
                 to -> tally(state.get().rollouts(), Rollout::getState, RolloutState.values(), "ROLLOUT_STATE_", to));
         metrics.gauges("mure_service_desired_tasks", "Tasks that a service should have.", "service",
-                to -> services(state.get(), ServiceViews::desiredTasks, to));
+                to -> desiredTasks(state.get(), to));
         metrics.gauges("mure_service_running_tasks", "Tasks of a service that run.", "service",
                 to -> services(state.get(), ServiceViews::runningTasks, to));
     }
@@ -87,6 +88,15 @@ public final class StateMetrics {
         to.call(state.rollouts().size(), "rollout");
         to.call(state.tasks().size(), "task");
         to.call(state.requestCount(), "request");
+    }
+
+    /** A slot whose task exited with 0 and is not restarted, as in a run-once service, lacks no task. */
+    private static void desiredTasks(ClusterState state, GaugeWithCallback.Callback to) {
+        services(state, (views, service) -> {
+            long finished = Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.standing().stream())
+                    .filter(task -> TaskFate.accomplished(state, task)).count();
+            return Math.max(0, views.desiredTasks(service) - (int) finished);
+        }, to);
     }
 
     /** As {@code service ls} counts. Jobs are left out: their tasks are meant to end. */

@@ -6,7 +6,9 @@ import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.Network;
+import dev.mure.lab.SystemCommand;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +49,14 @@ public final class EngineHosts {
 
     public Network network() {
         return Objects.requireNonNull(network);
+    }
+
+    /** Returns the body of an HTTP GET to a node from a host outside the cluster, or the error. */
+    String get(String node, int port, String path) {
+        List<String> command = new ArrayList<>(network().host("visitors").launcher());
+        command.addAll(List.of("sh", "-c", "busybox wget -q -Y off -O - \"$0\" 2>&1 || true",
+                "http://" + network().host(node).address() + ":" + port + path));
+        return SystemCommand.run(command);
     }
 
     public DockerEngine engine(String agent) {

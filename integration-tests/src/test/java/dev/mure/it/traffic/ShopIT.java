@@ -145,7 +145,7 @@ class ShopIT {
     }
 
     private static String page(String node, int port) {
-        return on("visitors", "busybox wget -q -Y off -O - http://" + address(node) + ":" + port + "/");
+        return HOSTS.get(node, port, "/");
     }
 
     private static String address(String node) {

@@ -36,7 +36,7 @@ final class VisitorProgram {
 
     /** What they say, and how an answer to it begins. */
     enum Question {
-        WEB("GET /%s HTTP/1.1\r\nHost: web\r\n\r\n", "HTTP/1.1 200"),
+        WEB("GET /%s HTTP/1.1\r\nHost: web\r\nConnection: close\r\n\r\n", "HTTP/1.1 200"),
         REDIS("PING\r\nQUIT\r\n", "+PONG");
 
         private final String text;

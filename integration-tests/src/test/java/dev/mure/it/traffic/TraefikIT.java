@@ -1,0 +1,86 @@
+package dev.mure.it.traffic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.cluster.ThirdParty;
+import dev.mure.it.docker.MachineImages;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Rolling updates under load behind the unmodified Traefik, which finds tasks by polling Docker's API. */
+@Order(1)
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
+@Tag("long")
+class TraefikIT {
+
+    private static final List<String> NODES = List.of("m1", "a1");
+    private static final EngineHosts HOSTS = new EngineHosts(NODES.toArray(String[]::new));
+    private static final String FILE = Path.of("src/test/resources/traefik/compose.yml").toAbsolutePath().toString();
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+
+    @RegisterExtension
+    static final SharedCluster SHARED =
+            SharedCluster.of(new ClusterShape(1, 1, true), TraefikIT::engines, HOSTS::network);
+
+    private final MureCli mure = SHARED.get().cli().with("TRAEFIK", ThirdParty.program("traefik").toString());
+
+    private static AgentRuntime engines() {
+        AgentRuntime engines = HOSTS.runtime();
+        NODES.forEach(node -> MachineImages.makeBusybox(HOSTS.engine(node).api()));
+        return engines;
+    }
+
+    @Test
+    void noRequestIsLostInAStartFirstOrAStopFirstUpdate() {
+        deploy(1, "start-first").await(LIMIT).succeeded();
+        awaitRelease(1);
+        assertThat(mure.run("service", "update", "--plan", "--force", "site_web").succeeded())
+                .contains("Shutdown delay: old tasks keep serving for 20s");
+
+        try (Visits visits = Visits.toPort(8080, HOSTS.network(), List.of("m1"), 2)) {
+            update(2, "start-first");
+            update(3, "stop-first");
+
+            Visits.Count count = visits.end();
+            assertThat(count.losses()).isEmpty();
+            assertThat(count.sent()).isGreaterThan(500);
+        }
+        assertThat(mure.run("service", "inspect", "site_web").succeeded()).doesNotContain("ShutdownDelay");
+        mure.run("stack", "rm", "site").succeeded();
+    }
+
+    private void update(int release, String order) {
+        RunningCli deployment = deploy(release, order);
+        await("a task in its shutdown delay").atMost(LIMIT).pollInterval(Duration.ofSeconds(1))
+                .untilAsserted(() -> assertThat(mure.run("service", "ps", "--no-trunc", "site_web").succeeded())
+                        .contains("keeps serving until its shutdown delay is over"));
+        deployment.await(LIMIT).succeeded();
+        await("the old tasks have stopped").atMost(LIMIT).pollInterval(Duration.ofSeconds(2))
+                .untilAsserted(() -> assertThat(
+                        mure.run("service", "ls", "--filter", "name=site_web", "--format", "{{.Replicas}}").succeeded())
+                        .isEqualTo("2/2\n"));
+        awaitRelease(release);
+    }
+
+    private RunningCli deploy(int release, String order) {
+        return mure.with("RELEASE", Integer.toString(release)).with("ORDER", order)
+                .start("stack", "deploy", "-c", FILE, "site");
+    }
+
+    private static void awaitRelease(int release) {
+        await("Traefik serves release " + release).atMost(LIMIT)
+                .untilAsserted(() -> assertThat(HOSTS.get("m1", 8080, "/")).isEqualTo("release " + release));
+    }
+}

@@ -62,7 +62,8 @@ final class WaitWords {
             return new Waiting(Gate.PREPARATION, "is being prepared" + on + why);
         }
         if (seen == TaskState.TASK_STATE_READY) {
-            return crashLoop(slot).or(() -> shutdownDelay(slot.slot())).orElseGet(() -> waitsForOther(slot.slot(), task)
+            return crashLoop(slot).or(() -> shutdownDelay(slot.slot())).orElseGet(() -> troubles.waitsForData(task)
+                    .or(() -> waitsForOther(slot.slot(), task))
                     .map(other -> new Waiting(Gate.OLD_TASK, "is prepared" + on + ", " + other))
                     .orElseGet(() -> new Waiting(Gate.START, "is prepared" + on + ", about to start")));
         }

@@ -6,6 +6,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagersSeen;
+import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.TaskTrouble;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Explanation;
@@ -154,6 +155,8 @@ class RemovalFenceTest {
         Scenario cluster = updatedToTheVolume(order).pass(120_000);
         assertThat(cluster.slot(1)).isEqualTo("v1 running/running, v1 ready/ready");
         assertThat(cluster.rollout().hasFailure()).isFalse();
+        assertThat(new RolloutViews(cluster.state(), cluster.now()).of(cluster.service(), cluster.rollout())
+                .getWaitingForList()).contains("web.1 is prepared on n1, " + WAITS);
 
         cluster.settleFor(10_000);
         assertThat(cluster.newest(1).getStatus().getState()).isEqualTo(RUNNING);

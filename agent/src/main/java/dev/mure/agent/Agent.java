@@ -318,6 +318,7 @@ final class Agent {
         NodeDescription.Builder description = machine.toBuilder()
                 .setTrafficAddress(traffic.address())
                 .addAllClosedPorts(traffic.closedPorts())
+                .addAllMissingPortAddresses(traffic.missingPortAddresses())
                 .setNetworks(networks.membership());
         if (!traffic.canBorrowAddresses() || networks.lacksAnswers()) {
             description.addIgnored("endpoint.ports.client_address_kept");

@@ -156,6 +156,11 @@ public final class Traffic implements RouteFollower, TaskPlaces, AutoCloseable {
         return listeners.closed();
     }
 
+    /** Addresses and interfaces that published ports are bound to and that this machine does not have. */
+    public List<String> missingPortAddresses() {
+        return listeners.missingAddresses();
+    }
+
     @Override
     public Optional<InetSocketAddress> of(String taskId, IngressPort port) throws InterruptedException {
         return tasks.place(taskId, port);

@@ -12,6 +12,7 @@ import dev.mure.agent.network.ReturnPath;
 import dev.mure.agent.traffic.TestNodes.TestNode;
 import dev.mure.agent.traffic.connections.OpenFiles;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.PortConfig;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
@@ -25,6 +26,8 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.DatagramChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,6 +50,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Connections to published ports, over real sockets and through several agents' doors. */
 @Timeout(120)
@@ -500,5 +505,27 @@ class TrafficTest {
         assertThat(ask(new Socket(server.address().getAddress(), server.address().getPort()), "last"))
                 .endsWith(": last");
         server.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0.0.0.0", "127.0.0.1"})
+    void aUdpPortThatAnotherProgramHoldsIsReportedAlthoughOtherAddressesAreFree(String address) throws Exception {
+        try (DatagramChannel holder = DatagramChannel.open(StandardProtocolFamily.INET)) {
+            holder.bind(new InetSocketAddress(address, port.getPublishedPort()));
+            here.follow(route(port.toBuilder().setProtocol(PortConfig.Protocol.UDP).build())).join();
+
+            await().atMost(SOON).untilAsserted(() -> assertThat(here.traffic.closedPorts()).singleElement()
+                    .satisfies(closed -> assertThat(closed.getReason())
+                            .endsWith(" (process " + ProcessHandle.current().pid() + ") has it")));
+        }
+        await().atMost(SOON).until(() -> here.traffic.closedPorts().isEmpty());
+    }
+
+    @Test
+    void anAddressThatTheMachineLacksIsReported() {
+        here.follow(route(port.toBuilder().setOnlyAt("no-such-link").build())).join();
+
+        await().atMost(SOON).until(here.traffic::missingPortAddresses, List.of("no-such-link")::equals);
+        assertThat(here.traffic.closedPorts()).isEmpty();
     }
 }

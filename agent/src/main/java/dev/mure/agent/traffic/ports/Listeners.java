@@ -6,7 +6,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +17,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,9 +46,10 @@ public final class Listeners implements AutoCloseable {
     private final Map<Opening, Failure> failed = new HashMap<>();
 
     private volatile List<ClosedPort> closed = List.of();
+    private volatile List<String> missingAddresses = List.of();
 
     /** Why a port is not open, and how often it was tried. */
-    private record Failure(int tries, String reason) {}
+    private record Failure(int tries, Openings.Failed cause) {}
 
     /** @param listen opens a port at one place, and passes on what comes there */
     public Listeners(Supplier<Set<PublishedPort>> wanted, Function<Opening, ChannelFuture> listen) {
@@ -91,7 +90,8 @@ public final class Listeners implements AutoCloseable {
     }
 
     private void look() throws InterruptedException {
-        Set<Opening> now = Openings.wanted(wanted.get(), OwnAddresses::of);
+        Set<PublishedPort> ports = wanted.get();
+        Set<Opening> now = Openings.wanted(ports, OwnAddresses::of);
         failed.keySet().retainAll(now);
         for (Map.Entry<Opening, Channel> known : open.entrySet()) {
             if (!now.contains(known.getKey())) {
@@ -104,30 +104,19 @@ public final class Listeners implements AutoCloseable {
                 open(opening);
             }
         }
-        closed = stillClosed();
+        closed = Openings.closed(open.keySet(),
+                failed.values().stream().filter(failure -> failure.tries > 1).map(Failure::cause).toList());
+        missingAddresses = Openings.missingAddresses(ports, now);
     }
 
-    /** Ports that are open nowhere on this machine, and were not at the look before either: an agent may just be taking over from another one. */
+    /** Ports that are closed on this machine, and were at the look before too: an agent may just be taking over from another one. */
     public List<ClosedPort> closed() {
         return closed;
     }
 
-    private List<ClosedPort> stillClosed() {
-        Set<PublishedPort> answering = open.keySet().stream().map(Opening::port).collect(Collectors.toSet());
-        Map<PublishedPort, String> reasons = new HashMap<>();
-        failed.forEach((opening, failure) -> {
-            if (failure.tries > 1 && !answering.contains(opening.port())) {
-                reasons.putIfAbsent(opening.port(), failure.reason);
-            }
-        });
-        return reasons.entrySet().stream()
-                .map(one -> ClosedPort.newBuilder()
-                        .setProtocol(one.getKey().protocol())
-                        .setNumber(one.getKey().number())
-                        .setReason(one.getValue())
-                        .build())
-                .sorted(Comparator.comparingInt(ClosedPort::getNumber).thenComparing(ClosedPort::getProtocol))
-                .toList();
+    /** Addresses and interfaces that ports are bound to and that this machine does not have. */
+    public List<String> missingAddresses() {
+        return missingAddresses;
     }
 
     /**
@@ -149,19 +138,19 @@ public final class Listeners implements AutoCloseable {
         } else {
             Failure before = failed.get(opening);
             Failure now = before != null && before.tries % TRIES_FOR_ONE_HOLDER != 0
-                    ? new Failure(before.tries + 1, before.reason)
-                    : new Failure(before == null ? 1 : before.tries + 1, reason(opening, bound.cause()));
+                    ? new Failure(before.tries + 1, before.cause)
+                    : new Failure(before == null ? 1 : before.tries + 1, cause(opening, bound.cause()));
             failed.put(opening, now);
             if (before == null) {
-                log.warn("Port {} does not answer on this node, trying on: {}", opening, now.reason);
+                log.warn("Port {} does not answer on this node, trying on: {}", opening, now.cause.reason());
             }
         }
     }
 
-    private static String reason(Opening opening, Throwable failure) {
-        return PortHolder.of(opening.port().protocol(), opening.port().number())
-                .map(holder -> holder + " has it")
-                .orElseGet(() -> String.valueOf(failure.getMessage()));
+    private static Openings.Failed cause(Opening opening, Throwable failure) {
+        return PortHolder.of(opening.port().protocol(), opening.port().number(), opening.address())
+                .map(holder -> new Openings.Failed(opening, holder + " has it", true))
+                .orElseGet(() -> new Openings.Failed(opening, String.valueOf(failure.getMessage()), false));
     }
 
     /** Closes the ports, and waits until nothing comes to them any more. */

@@ -2,6 +2,10 @@ package dev.mure.agent.traffic.ports;
 
 import dev.mure.v1.PortConfig.Protocol;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,18 +27,24 @@ final class PortHolder {
     private static final int LOCAL_ADDRESS = 1;
     private static final int STATE = 3;
     private static final int NUMBER = 9;
+    private static final int WORD_DIGITS = 8;
     private static final String LISTENS = "0A";
     /** Of a connection that has ended. */
     private static final String NOBODYS = "0";
 
     private PortHolder() {}
 
-    /** One that can't be told has another user, and this agent is not root. Empty if nobody has the port. */
-    static Optional<String> of(Protocol protocol, int port) {
+    /**
+     * One that can't be told has another user, and this agent is not root. Empty if nobody has the port.
+     *
+     * @param address the one that is wanted, as the agent itself may have the port at others; empty: all
+     */
+    static Optional<String> of(Protocol protocol, int port, Optional<InetAddress> address) {
         List<String[]> sockets = new ArrayList<>();
         for (String table : protocol == Protocol.UDP ? List.of("udp", "udp6") : List.of("tcp", "tcp6")) {
             sockets.addAll(sockets(PROCESSES.resolve("self/net").resolve(table), port));
         }
+        sockets.removeIf(socket -> address.isPresent() && !covers(socket[LOCAL_ADDRESS], address.get()));
         if (sockets.isEmpty()) {
             return Optional.empty();
         }
@@ -44,6 +54,20 @@ final class PortHolder {
                 .map(socket -> "socket:[" + socket[NUMBER] + "]")
                 .collect(Collectors.toSet());
         return Optional.of(process(names).orElse("another program"));
+    }
+
+    /** The kernel prints an address as words of 32 bits in the machine's byte order. */
+    private static boolean covers(String local, InetAddress wanted) {
+        ByteBuffer bytes = ByteBuffer.allocate(local.indexOf(':') / 2).order(ByteOrder.nativeOrder());
+        for (int i = 0; bytes.hasRemaining(); i += WORD_DIGITS) {
+            bytes.putInt(Integer.parseUnsignedInt(local, i, i + WORD_DIGITS, 16));
+        }
+        try {
+            InetAddress bound = InetAddress.getByAddress(bytes.array());
+            return bound.isAnyLocalAddress() || wanted.isAnyLocalAddress() || bound.equals(wanted);
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private static List<String[]> sockets(Path table, int port) {

@@ -10,11 +10,11 @@ import dev.mure.v1.PortConfig;
 import dev.mure.v1.Service;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Published ports that don't answer on some nodes, for another program has them there. */
+/** Published ports that don't answer on some nodes, for another program has them there, or on any, for no node has their address. */
 public final class ClosedPorts {
 
     private static final int MOST_NAMES = 3;
@@ -22,11 +22,19 @@ public final class ClosedPorts {
     /** Where one is closed. */
     record At(Node node, String reason) {}
 
-    /** One of a service. */
+    /**
+     * One of a service.
+     *
+     * @param nodes empty if no node has the port's address
+     */
     record Closed(IngressPort port, List<At> nodes) {
 
         /** For example {@code port 8080 does not answer on n1: python3 (process 4711) has it}. */
         String words() {
+            if (nodes.isEmpty()) {
+                return "port " + number(port) + " does not answer: it is bound to " + port.getOnlyAt()
+                        + ", which no ready node has";
+            }
             List<String> names = nodes.stream().limit(MOST_NAMES).map(at -> at.node.getName()).toList();
             return "port " + number(port) + " does not answer on " + String.join(", ", names)
                     + (nodes.size() > MOST_NAMES ? " and " + (nodes.size() - MOST_NAMES) + " more nodes" : "")
@@ -45,27 +53,49 @@ public final class ClosedPorts {
         return service.getEndpoint().getPortsList()
                 .stream()
                 .map(port -> new Closed(port, nodes(state, port)))
-                .filter(closed -> !closed.nodes.isEmpty())
+                .filter(closed -> !closed.nodes.isEmpty() || lacksAddress(state, closed.port))
                 .toList();
     }
 
+    private static boolean lacksAddress(ClusterState state, IngressPort port) {
+        if (port.getOnlyAt().isEmpty()) {
+            return false;
+        }
+        List<Node> ready = ready(state);
+        return !ready.isEmpty() && ready.stream()
+                .allMatch(node -> node.getDescription().getMissingPortAddressesList().contains(port.getOnlyAt()));
+    }
+
+    private static List<Node> ready(ClusterState state) {
+        return state.nodes().stream().filter(node -> node.getState() == NodeState.NODE_STATE_READY).toList();
+    }
+
     private static List<At> nodes(ClusterState state, IngressPort port) {
-        List<Node> ready =
-                state.nodes().stream().filter(node -> node.getState() == NodeState.NODE_STATE_READY).toList();
+        List<Node> ready = ready(state);
         List<Node> closed = ready.stream().filter(node -> closed(node, port).isPresent()).toList();
         if (closed.isEmpty()) {
             return List.of();
         }
         // Of several agents on one machine the first has the port, and answers for all.
-        Set<String> answering = ready.stream()
-                .filter(node -> closed(node, port).isEmpty())
-                .map(ClosedPorts::machine)
-                .collect(Collectors.toSet());
+        Map<String, List<Node>> machines = ready.stream().collect(Collectors.groupingBy(ClosedPorts::machine));
         return closed.stream()
-                .filter(node -> machine(node).isEmpty() || !answering.contains(machine(node)))
-                .map(node -> new At(node, closed(node, port).orElseThrow().getReason()))
+                .filter(node -> machine(node).isEmpty()
+                        || !answers(machines.getOrDefault(machine(node), List.of()), port))
+                .map(node -> new At(node, reason(closed(node, port).orElseThrow())))
                 .sorted(Comparator.comparing(at -> at.node.getName()))
                 .toList();
+    }
+
+    /** A UDP port is opened address by address, so the agents of one machine may have shared it out. */
+    private static boolean answers(List<Node> agents, IngressPort port) {
+        List<ClosedPort> closed = agents.stream().flatMap(node -> closed(node, port).stream()).toList();
+        List<ClosedPort> partly = closed.stream().filter(one -> one.getAddressesCount() > 0).toList();
+        return closed.size() < agents.size() || (!partly.isEmpty() && partly.getFirst().getAddressesList().stream()
+                .noneMatch(address -> partly.stream().allMatch(one -> one.getAddressesList().contains(address))));
+    }
+
+    private static String reason(ClosedPort closed) {
+        return closed.getReason() + (closed.getAddressesCount() == 1 ? " at " + closed.getAddresses(0) : "");
     }
 
     private static Optional<ClosedPort> closed(Node node, IngressPort port) {

@@ -29,9 +29,15 @@ final class PortAdvice {
 
     /** For a published port that another program holds. */
     Step forClosed(Service service, ClosedPorts.Closed closed) {
+        if (closed.nodes().isEmpty()) {
+            IngressPort port = closed.port();
+            return new Step("give a node " + port.getOnlyAt() + ", or bind the port to an address that a node has",
+                    publish(port, port.toBuilder().setOnlyAt("ADDRESS").build(), service.getName()));
+        }
         return new Step(
                 "end that program on " + closed.nodes().getFirst().node().getName() + ", or publish another port",
-                publish(closed.port(), free(closed.port()), service.getName()));
+                publish(closed.port(), closed.port().toBuilder().setPublishedPort(free(closed.port())).build(),
+                        service.getName()));
     }
 
     /** Returns the command that moves a host-mode port to the next number. */
@@ -100,12 +106,14 @@ final class PortAdvice {
                 .orElseThrow();
     }
 
-    private static String publish(IngressPort port, int published, String service) {
+    private static String publish(IngressPort before, IngressPort after, String service) {
+        return "mure service update --publish-rm " + option(before) + " --publish-add " + option(after) + ' ' + service;
+    }
+
+    private static String option(IngressPort port) {
         String protocol = port.getProtocol() == PortConfig.Protocol.UDP ? "udp" : "tcp";
-        String target = ",target=" + port.getTargetPort() + ",protocol=" + protocol
+        return "published=" + port.getPublishedPort() + ",target=" + port.getTargetPort() + ",protocol=" + protocol
                 + (port.getOnlyAt().isEmpty() ? "" : ",only-at=" + port.getOnlyAt())
                 + (port.getClientAddressKept() ? ",client-address=kept" : "");
-        return "mure service update --publish-rm published=" + port.getPublishedPort() + target
-                + " --publish-add published=" + published + target + ' ' + service;
     }
 }

@@ -45,4 +45,32 @@ class ClosedPortsTest {
         describe("n1", "10.0.0.1:7001", CLOSED);
         assertThat(words()).isEqualTo("port 8080 does not answer on n1, n2: java (process 4711) has it");
     }
+
+    @Test
+    void aUdpPortIsClosedWhereNoAgentOfTheMachineHasAnAddress() {
+        describe("n1", "10.0.0.1:7001", CLOSED.toBuilder().addAddresses("10.0.0.1").build());
+        describe("n2", "10.0.0.1:7002", CLOSED.toBuilder().addAddresses("127.0.0.1").build());
+        assertThat(words()).isEmpty();
+
+        describe("n2", "10.0.0.1:7002", CLOSED);
+        assertThat(words()).isEqualTo("port 8080 does not answer on n1, n2: java (process 4711) has it at 10.0.0.1");
+    }
+
+    @Test
+    void aPortIsClosedIfNoNodeHasItsAddress() {
+        var service = scenario.service().toBuilder();
+        service.getEndpointBuilder().getPortsBuilder(0).setOnlyAt("10.9.9.9");
+        scenario.commit(Mutation.newBuilder().setPutService(service));
+        for (String node : List.of("n1", "n2", "n3")) {
+            assertThat(words()).as("%s may have it", node).isEmpty();
+            scenario.commit(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node)
+                    .setSessionId(node + "'").setManagerId("m1")
+                    .setDescription(NodeDescription.newBuilder().addMissingPortAddresses("10.9.9.9"))));
+        }
+
+        assertThat(words()).isEqualTo("port 8080 does not answer: it is bound to 10.9.9.9, which no ready node has");
+        assertThat(new PortAdvice(scenario.state())
+                .forClosed(scenario.service(), ClosedPorts.of(scenario.state(), scenario.service()).getFirst())
+                .command()).endsWith("--publish-add published=8080,target=80,protocol=tcp,only-at=ADDRESS web");
+    }
 }

@@ -31,9 +31,9 @@ class NetworkCommandsIT {
         assertThat(show("db", "{{json .Spec.TaskTemplate.Networks}}"))
                 .isEqualTo("[{\"Target\":\"" + shop + "\",\"Aliases\":[\"sql\"]}]");
         assertThat(show("db", "{{json .Endpoint.VirtualIPs}}"))
-                .matches("\\[\\{\"NetworkID\":\"" + shop + "\",\"Addr\":\"10\\.64\\.0\\.[0-9]+/18\"}]");
+                .matches("\\[\\{\"NetworkID\":\"" + shop + "\",\"Addr\":\"10\\.64\\.[0-9]+\\.[0-9]+/16\"}]");
         assertThat(mure.run("network", "inspect", "-v", "-f", "{{json .Services}}", "shop").succeeded())
-                .startsWith("{\"db\":{\"VIP\":\"10.64.0.");
+                .startsWith("{\"db\":{\"VIP\":\"10.64.");
 
         CliResult inUse = mure.run("network", "rm", "shop");
         assertThat(inUse.exitCode()).isEqualTo(1);

@@ -1,5 +1,6 @@
 package dev.mure.manager;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -11,6 +12,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.mure.docker.StackLabel;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -67,7 +69,7 @@ class ArchitectureTest {
                         "dev.mure.features", "dev.mure.node", "dev.mure.node.registry", "dev.mure.node.template",
                         "dev.mure.spec",
                         "com.google.protobuf..", "java.lang..", "java.math..", "java.util..", "java.time..",
-                        "org.jspecify.annotations.."))
+                        "org.jspecify.annotations..").or(equivalentTo(StackLabel.class)))
                 .check(MANAGER);
         noClasses().that().resideInAnyPackage(in("state.store"), in("state.spec"), in("planning")).should()
                 .callMethod(System.class, "currentTimeMillis").orShould()

@@ -1,20 +1,24 @@
 package dev.mure.agent.names;
 
+import dev.mure.agent.names.NetworkNames.Member;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Route;
-import dev.mure.v1.RouteTarget;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -25,14 +29,19 @@ import java.util.stream.Stream;
  * @param networks
  *            all of them, ordered by name: of two that know a name the first one counts
  * @param tasks
- *            the networks of each known task, by each of its addresses
+ *            each known task, by each of its addresses
+ * @param stackServices
+ *            the names of services that are in stacks, in lower case
  * @param servers
  *            the name servers that a task of this node asks for all other names, by each of its addresses; those of the machine are not here
  * @param mesh
  *            the nodes' own addresses; empty if there has never been a network
  */
-public record Names(List<NetworkNames> networks, Map<String, List<NetworkNames>> tasks,
+public record Names(List<NetworkNames> networks, Map<String, Caller> tasks, Set<String> stackServices,
         Map<String, List<String>> servers, Optional<AddressRange> mesh) {
+
+    /** @param stack empty if it is in none */
+    record Caller(List<NetworkNames> networks, String stack) {}
 
     private static final Pattern REVERSE = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)\\.(\\d+)\\.in-addr\\.arpa");
 
@@ -40,30 +49,40 @@ public record Names(List<NetworkNames> networks, Map<String, List<NetworkNames>>
      * Names as managers say.
      *
      * @param ownTasks
-     *            those of this node that have addresses: one that only starts is in no route, but asks already
+     *            those of this node that have addresses: one that stops is in no route, but still asks
      */
     public static Names of(Mesh mesh, Collection<Route> routes, Collection<Assignment> ownTasks) {
         List<NetworkNames> networks = mesh.getNetworksList().stream()
                 .sorted(Comparator.comparing(MeshNetwork::getName))
                 .flatMap(network -> NetworkNames.of(network, routes).stream())
                 .toList();
-        Map<String, List<NetworkNames>> tasks = new HashMap<>();
-        Stream<List<NetworkAddress>> serving =
-                routes.stream().flatMap(route -> route.getTargetsList().stream()).map(RouteTarget::getAddressesList);
-        Stream.concat(serving, ownTasks.stream().map(Assignment::getAddressesList)).forEach(addresses -> {
+        Map<String, Caller> tasks = new HashMap<>();
+        BiConsumer<List<NetworkAddress>, String> note = (addresses, stack) -> {
             List<NetworkNames> seen = networks.stream().filter(network -> addresses.stream()
                     .anyMatch(address -> address.getNetworkId().equals(network.id()))).toList();
-            addresses.forEach(address -> tasks.put(address.getAddress(), seen));
-        });
+            addresses.forEach(address -> tasks.put(address.getAddress(), new Caller(seen, stack)));
+        };
+        Map<String, String> stacks = new HashMap<>();
+        Set<String> stackServices = new HashSet<>();
+        for (Route route : routes) {
+            Stream.concat(route.getStartingList().stream(), route.getTargetsList().stream())
+                    .forEach(task -> note.accept(task.getAddressesList(), route.getStack()));
+            if (!route.getStack().isEmpty()) {
+                stacks.put(route.getServiceId(), route.getStack());
+                stackServices.add(route.getServiceName().toLowerCase(Locale.ROOT));
+            }
+        }
+        ownTasks.forEach(task -> note.accept(task.getAddressesList(), stacks.getOrDefault(task.getServiceId(), "")));
         Map<String, List<String>> servers = new HashMap<>();
         ownTasks.stream().filter(task -> task.getSpec().getContainer().getDns().getNameserversCount() > 0)
                 .forEach(task -> task.getAddressesList().forEach(address -> servers.put(address.getAddress(),
                         task.getSpec().getContainer().getDns().getNameserversList())));
-        return new Names(networks, tasks, servers, AddressRange.parse(mesh.getSubnet()));
+        return new Names(networks, tasks, stackServices, servers, AddressRange.parse(mesh.getSubnet()));
     }
 
     Answer answer(String asker, String name) {
-        List<NetworkNames> seen = seenBy(asker);
+        Caller caller = caller(asker);
+        List<NetworkNames> seen = caller.networks;
         if (seen.isEmpty()) {
             return new Answer.Silence();
         }
@@ -74,9 +93,36 @@ public record Names(List<NetworkNames> networks, Map<String, List<NetworkNames>>
             return seen.stream().map(network -> network.hosts().get(text)).filter(Objects::nonNull).findFirst()
                     .<Answer>map(Answer.Host::new).orElseGet(Answer.Unknown::new);
         }
-        return seen.stream().map(network -> network.addresses().get(wanted)).filter(Objects::nonNull).findFirst()
-                .<Answer>map(found -> new Answer.Addresses(List.copyOf(found)))
+        return ServiceQuery.of(wanted).stream().flatMap(query -> resolve(caller, query).stream()).findFirst()
+                .<Answer>map(Answer.Addresses::new)
                 .orElseGet(() -> otherwise(asker, seen));
+    }
+
+    /** Empty if the name is not one of the caller's networks. */
+    private Optional<List<String>> resolve(Caller caller, ServiceQuery query) {
+        List<Member> members = first(caller, query, member -> true);
+        if (members.isEmpty()) {
+            return Optional.empty();
+        }
+        if (!caller.stack.isEmpty()) {
+            List<Member> own = first(caller, query, member -> member.route().getStack().equals(caller.stack));
+            // A namesake must not stand in for the stack's own service, even if the caller shares no network with that.
+            if (!own.isEmpty()
+                    || stackServices.contains(caller.stack.toLowerCase(Locale.ROOT) + "_" + query.service())) {
+                members = own;
+            }
+        }
+        List<String> found = members.stream().flatMap(member -> member.addresses(query)).distinct().toList();
+        return found.isEmpty() && query.kind() == ServiceQuery.Kind.SLOT ? Optional.empty() : Optional.of(found);
+    }
+
+    /** Returns the matching services of the caller's first network that has any. */
+    private static List<Member> first(Caller caller, ServiceQuery query, Predicate<Member> filter) {
+        return caller.networks.stream()
+                .map(network -> network.named(query.service()).stream().filter(filter).toList())
+                .filter(members -> !members.isEmpty())
+                .findFirst()
+                .orElse(List.of());
     }
 
     /** Nothing goes out of an internal network, so no questions do: they could carry data. */
@@ -86,14 +132,14 @@ public record Names(List<NetworkNames> networks, Map<String, List<NetworkNames>>
                 : new Answer.Elsewhere(servers.getOrDefault(asker, List.of()));
     }
 
-    /** A container that is no task, or a task that only starts on another node, is known by its address alone. */
-    private List<NetworkNames> seenBy(String asker) {
-        List<NetworkNames> known = tasks.get(asker);
+    /** A container that is no task, or a task that stops on another node, is known by its address alone. */
+    private Caller caller(String asker) {
+        Caller known = tasks.get(asker);
         return known != null
                 ? known
-                : AddressRange.parse(asker).stream()
+                : new Caller(AddressRange.parse(asker).stream()
                         .flatMap(address -> networks.stream().filter(network -> network.range().contains(address)))
-                        .toList();
+                        .toList(), "");
     }
 
     /** Whether only Mure gives such addresses. */

@@ -9,24 +9,47 @@ import dev.mure.v1.RouteTarget;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * The names of one network.
  *
- * @param addresses
- *            by name, in lower case
+ * @param services
+ *            by name and alias, in lower case; services may share an alias
  * @param hosts
  *            names by address
  */
-record NetworkNames(String id, AddressRange range, boolean internal, Map<String, Set<String>> addresses,
+record NetworkNames(String id, AddressRange range, boolean internal, Map<String, List<Member>> services,
         Map<String, String> hosts) {
+
+    /** A service in this network. */
+    record Member(Route route, RouteNetwork network) {
+
+        Stream<String> addresses(ServiceQuery query) {
+            return switch (query.kind()) {
+                case SERVICE -> network.getVirtualIp().isEmpty()
+                        ? addresses(route.getTargetsList())
+                        : Stream.of(network.getVirtualIp());
+                case TASKS -> addresses(route.getTargetsList());
+                case SLOT -> {
+                    List<RouteTarget> ready = route.getTargetsList().stream().filter(query::matches).toList();
+                    yield addresses(ready.isEmpty()
+                            ? route.getStartingList().stream().filter(query::matches).toList()
+                            : ready);
+                }
+            };
+        }
+
+        private Stream<String> addresses(List<RouteTarget> tasks) {
+            return tasks.stream().flatMap(task -> task.getAddressesList().stream())
+                    .filter(address -> address.getNetworkId().equals(network.getNetworkId()))
+                    .map(NetworkAddress::getAddress);
+        }
+    }
 
     /** Empty if it has no range. */
     static Optional<NetworkNames> of(MeshNetwork network, Collection<Route> routes) {
@@ -38,37 +61,25 @@ record NetworkNames(String id, AddressRange range, boolean internal, Map<String,
         });
     }
 
+    List<Member> named(String name) {
+        return services.getOrDefault(name, List.of());
+    }
+
     private void add(Route route) {
         route.getNetworksList().stream().filter(network -> network.getNetworkId().equals(id))
-                .forEach(network -> add(route, network));
+                .forEach(network -> add(new Member(route, network)));
     }
 
-    private void add(Route route, RouteNetwork network) {
-        String service = route.getServiceName();
-        List<String> serving = new ArrayList<>();
-        for (RouteTarget target : route.getTargetsList()) {
-            List<String> own = target.getAddressesList().stream()
-                    .filter(address -> address.getNetworkId().equals(network.getNetworkId()))
-                    .map(NetworkAddress::getAddress).toList();
-            String slot = service + "." + target.getSlot();
-            String task = slot + "." + target.getTaskId();
-            add(slot, own);
-            add(task, own);
-            own.forEach(address -> hosts.put(address, task));
-            serving.addAll(own);
+    private void add(Member member) {
+        String service = member.route.getServiceName();
+        Stream.concat(member.route.getStartingList().stream(), member.route.getTargetsList().stream())
+                .forEach(task -> member.addresses(List.of(task)).forEach(
+                        address -> hosts.put(address, service + "." + task.getSlot() + "." + task.getTaskId())));
+        if (!member.network.getVirtualIp().isEmpty()) {
+            hosts.put(member.network.getVirtualIp(), service);
         }
-        boolean virtual = !network.getVirtualIp().isEmpty();
-        if (virtual) {
-            hosts.put(network.getVirtualIp(), service);
-        }
-        Stream.concat(Stream.of(service), network.getAliasesList().stream()).forEach(name -> {
-            add(name, virtual ? List.of(network.getVirtualIp()) : serving);
-            add("tasks." + name, serving);
-        });
-    }
-
-    /** Services may share an alias. */
-    private void add(String name, List<String> found) {
-        addresses.computeIfAbsent(name.toLowerCase(Locale.ROOT), _ -> new LinkedHashSet<>()).addAll(found);
+        Stream.concat(Stream.of(service), member.network.getAliasesList().stream())
+                .map(name -> name.toLowerCase(Locale.ROOT))
+                .forEach(name -> services.computeIfAbsent(name, _ -> new ArrayList<>()).add(member));
     }
 }

@@ -7,6 +7,7 @@ import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.MeshNode;
 import dev.mure.v1.Network;
+import dev.mure.v1.NetworkLayout;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -200,9 +201,8 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
     }
 
     static Optional<NetworkParts> parts(MeshNetwork network) {
-        return AddressRange.parse(network.getNetwork().getSubnet())
-                .filter(range -> range.prefix() <= NetworkParts.LONGEST_PREFIX)
-                .map(NetworkParts::new);
+        NetworkLayout layout = network.getNetwork().getLayout();
+        return NetworkParts.of(network.getNetwork().getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix());
     }
 
     static String device(String networkId) {

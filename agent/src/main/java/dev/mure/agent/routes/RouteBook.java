@@ -4,6 +4,7 @@ import dev.mure.v1.Mesh;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
+import dev.mure.v1.TargetChanges;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,13 +50,18 @@ public final class RouteBook {
         if (!route.hasTargetChanges()) {
             return route;
         }
-        Set<String> removed = Set.copyOf(route.getTargetChanges().getRemovedTaskIdsList());
-        Stream<RouteTarget> staying = services.getOrDefault(route.getServiceId(), Route.getDefaultInstance())
-                .getTargetsList().stream().filter(target -> !removed.contains(target.getTaskId()));
-        return route.toBuilder().clearTargetChanges()
-                .addAllTargets(Stream.concat(staying, route.getTargetChanges().getAddedList().stream())
-                        .sorted(Comparator.comparingInt(RouteTarget::getSlot)).toList())
+        Route before = services.getOrDefault(route.getServiceId(), Route.getDefaultInstance());
+        return route.toBuilder().clearTargetChanges().clearStartingChanges()
+                .addAllTargets(changed(before.getTargetsList(), route.getTargetChanges()))
+                .addAllStarting(changed(before.getStartingList(), route.getStartingChanges()))
                 .build();
+    }
+
+    private static List<RouteTarget> changed(List<RouteTarget> before, TargetChanges changes) {
+        Set<String> removed = Set.copyOf(changes.getRemovedTaskIdsList());
+        Stream<RouteTarget> staying = before.stream().filter(target -> !removed.contains(target.getTaskId()));
+        return Stream.concat(staying, changes.getAddedList().stream())
+                .sorted(Comparator.comparingInt(RouteTarget::getSlot)).toList();
     }
 
     private CompletableFuture<Void> tell(RouteTable table) {

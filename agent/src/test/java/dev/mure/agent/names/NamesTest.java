@@ -104,6 +104,10 @@ class NamesTest {
     }
 
     private String said(String asker, String name) {
+        return said(names, asker, name);
+    }
+
+    private static String said(Names names, String asker, String name) {
         return switch (names.answer(asker, name)) {
             case Answer.Addresses found -> String.join(" ", found.addresses());
             case Answer.Host host -> "is " + host.name();
@@ -111,5 +115,73 @@ class NamesTest {
             case Answer.Elsewhere(List<String> servers) -> "elsewhere" + String.join(",", servers);
             case Answer.Silence _ -> "silence";
         };
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // From prod, whose own network comes after the shared one.
+        "127.64.1.2, db,         127.65.0.1",
+        "127.64.1.2, tasks.db,   127.65.1.3",
+        "127.64.1.2, db.1,       127.65.1.3",
+        "127.64.1.2, db.2,       elsewhere",
+        "127.64.1.2, test_db,    127.64.0.2",
+        // Its own has no tasks.
+        "127.64.1.2, queue,      ''",
+        "127.64.1.2, tasks.queue, ''",
+        "127.64.1.2, queue.1,    elsewhere",
+        // Its own is in none of the caller's networks.
+        "127.64.1.2, cache,      ''",
+        // It has none of its own.
+        "127.64.1.2, mail,       127.64.0.4",
+        // From tasks of test on other nodes, ready or starting.
+        "127.64.2.3, queue,      127.64.2.5",
+        "127.64.2.3, db,         127.64.0.2",
+        "127.64.2.9, tasks.db,   127.64.2.3 127.64.2.4",
+        // From no stack.
+        "127.64.9.9, queue,      127.64.2.5",
+    })
+    void aShortNameMeansTheServiceOfTheCallersStack(String asker, String name, String found) {
+        Names stacks = new TestNetworks()
+                .network("edge", "127.64.0.0/18", false)
+                .network("prod_default", "127.65.0.0/18", false)
+                .network("prod_far", "127.66.0.0/18", false)
+                .service(route("prod_app", in("edge", ""), in("prod_default", "")).setStack("prod"))
+                .service(route("prod_db", in("prod_default", "127.65.0.1", "db")).setStack("prod")
+                        .addTargets(task(1, at("prod_default", "127.65.1.3"))))
+                .service(route("prod_queue", in("edge", "", "queue")).setStack("prod"))
+                .service(route("prod_cache", in("prod_far", "127.66.0.1", "cache")).setStack("prod"))
+                .service(route("test_db", in("edge", "127.64.0.2", "db")).setStack("test")
+                        .addTargets(task(1, at("edge", "127.64.2.3"))).addTargets(task(2, at("edge", "127.64.2.4")))
+                        .addStarting(task(3, at("edge", "127.64.2.9"))))
+                .service(route("test_queue", in("edge", "", "queue")).setStack("test")
+                        .addTargets(task(1, at("edge", "127.64.2.5"))))
+                .service(route("test_cache", in("edge", "127.64.0.3", "cache")).setStack("test"))
+                .service(route("test_mail", in("edge", "127.64.0.4", "mail")).setStack("test"))
+                .ownTaskOf("prod_app", at("edge", "127.64.1.2"), at("prod_default", "127.65.1.2"))
+                .names();
+
+        assertThat(said(stacks, asker, name)).isEqualTo(found);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "db.1,       127.64.1.4",
+        "db.1.next,  127.64.1.5",
+        "db.2,       127.64.2.4",
+        "shop_db.2,  127.64.2.4",
+        "db,         127.64.1.4",
+        "tasks.db,   127.64.1.4",
+        "4.2.64.127.in-addr.arpa, is shop_db.2.t2",
+    })
+    void onlyTheNameOfASlotLeadsToAStartingTask(String name, String found) {
+        Names members = new TestNetworks()
+                .network("shop", "127.64.0.0/18", false)
+                .service(route("shop_db", in("shop", "", "db"))
+                        .addTargets(task(1, at("shop", "127.64.1.4")))
+                        .addStarting(task(1, at("shop", "127.64.1.5")).toBuilder().setTaskId("next"))
+                        .addStarting(task(2, at("shop", "127.64.2.4"))))
+                .names();
+
+        assertThat(said(members, IN_SHOP, name)).isEqualTo(found);
     }
 }

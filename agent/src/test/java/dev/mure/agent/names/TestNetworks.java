@@ -44,6 +44,11 @@ final class TestNetworks {
         return this;
     }
 
+    TestNetworks ownTaskOf(String service, NetworkAddress... addresses) {
+        ownTasks.add(Assignment.newBuilder().setServiceId(service).addAllAddresses(List.of(addresses)).build());
+        return this;
+    }
+
     Names names() {
         return Names.of(mesh.build(), routes, ownTasks);
     }

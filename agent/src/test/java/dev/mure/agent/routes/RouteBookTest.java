@@ -91,4 +91,16 @@ class RouteBookTest {
     private static Route.Builder route(String serviceId, int port) {
         return Route.newBuilder().setServiceId(serviceId).addPorts(IngressPort.newBuilder().setPublishedPort(port));
     }
+
+    @Test
+    void startingTasksStayUnlessTheyAreRemoved() {
+        book.take(Routes.newBuilder().setComplete(true)
+                .addChanged(route("a", 80).addStarting(target(1, "")).addStarting(target(2, ""))).build());
+        book.take(Routes.newBuilder().addChanged(route("a", 80)
+                .setTargetChanges(TargetChanges.newBuilder().addAdded(target(1, "n1")))
+                .setStartingChanges(TargetChanges.newBuilder().addRemovedTaskIds("t1"))).build());
+
+        assertThat(told.get().services().values())
+                .containsExactly(route("a", 80).addTargets(target(1, "n1")).addStarting(target(2, "")).build());
+    }
 }

@@ -1,35 +1,83 @@
 package dev.mure.node;
 
+import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * How the range of a network is shared out: into equal parts, of which the first is for virtual IPs and the others are for nodes, each by its
- * number in the mesh. So every node knows where an address belongs without being told.
+ * Divides the range of a network: virtual IPs first, then equal parts for the nodes, each by its number in the mesh. So
+ * every node knows where an address belongs without being told.
+ *
+ * @param virtualIpPrefix prefix length of the range of virtual IPs
+ * @param nodePrefix prefix length of a node's part
  */
-public record NetworkParts(AddressRange range) {
+public record NetworkParts(AddressRange range, int virtualIpPrefix, int nodePrefix) {
 
     /** Smaller ones have no room for a handful of nodes. */
     public static final int LONGEST_PREFIX = 26;
 
-    /** The highest number of a node that has a part: 127 with 18 bits, 15 with 24. */
+    /** The smallest range in which an attachable network carries 250 tasks on each of 120 nodes. */
+    public static final int ATTACHABLE_PREFIX = 16;
+
+    private static final int ATTACHABLE_NODE_PREFIX = 23;
+    /** Virtual IPs get a sixteenth of a range, up to a /20. */
+    private static final int VIRTUAL_IP_SHARE_BITS = 4;
+    private static final int LARGEST_VIRTUAL_IP_PREFIX = 20;
+
+    /** The parts of a network without a stored layout. Containers have addresses by it, so it must never change. */
+    public NetworkParts(AddressRange range) {
+        this(range, evenPrefix(range), evenPrefix(range));
+    }
+
+    /**
+     * Returns the parts of a stored network; empty if it has no usable range.
+     *
+     * @param nodePrefix 0 if it has no stored layout
+     */
+    public static Optional<NetworkParts> of(String subnet, int virtualIpPrefix, int nodePrefix) {
+        return AddressRange.parse(subnet)
+                .filter(range -> range.prefix() <= LONGEST_PREFIX)
+                .map(range -> nodePrefix == 0
+                        ? new NetworkParts(range)
+                        : new NetworkParts(range, virtualIpPrefix, nodePrefix));
+    }
+
+    /** Returns the parts of a new network that stores its layout. */
+    public static NetworkParts forNew(AddressRange range, boolean attachable) {
+        int node = attachable && range.prefix() <= ATTACHABLE_PREFIX
+                ? Math.min(evenPrefix(range), ATTACHABLE_NODE_PREFIX)
+                : evenPrefix(range);
+        int virtual = Math.max(range.prefix() + VIRTUAL_IP_SHARE_BITS, LARGEST_VIRTUAL_IP_PREFIX);
+        return new NetworkParts(range, Math.min(virtual, node), node);
+    }
+
+    private static int evenPrefix(AddressRange range) {
+        return range.prefix() + (32 - range.prefix()) / 2;
+    }
+
+    /** The highest number of a node that has a part. */
     public int nodes() {
-        return (1 << ((32 - range.prefix()) / 2)) - 1;
+        return (1 << (nodePrefix - range.prefix())) - virtualIpParts();
+    }
+
+    /** The number of services that can have a virtual IP. */
+    public int services() {
+        return (int) virtualIps().size() - 2;
     }
 
     /** Where virtual IPs are; the first and the last address are none. */
     public AddressRange virtualIps() {
-        return part(0);
+        return range.part(virtualIpPrefix, 0);
     }
 
     public AddressRange ofNode(int number) {
         if (number < 1) {
             throw new IllegalArgumentException("no number of a node: " + number);
         }
-        return part(number);
+        return range.part(nodePrefix, virtualIpParts() + number - 1);
     }
 
-    private AddressRange part(int number) {
-        return range.part(range.prefix() + (32 - range.prefix()) / 2, number);
+    private int virtualIpParts() {
+        return 1 << (nodePrefix - virtualIpPrefix);
     }
 
     /** The node's own address in the network. */

@@ -57,4 +57,28 @@ class AddressRangeTest {
         assertThat(parts.places(15, false)).hasSize(13);
         assertThat(new NetworkParts(range("10.5.0.0/26")).nodes()).isEqualTo(7);
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        // Prefix, attachable: nodes, tasks per node, services.
+        "8,  false, 4095, 4093, 4094",
+        "12, false, 1020, 1021, 4094",
+        "16, false, 240,  253,  4094",
+        "16, true,  120,  255,  4094",
+        "18, false, 120,  125,  1022",
+        "18, true,  120,  63,   1022",
+        "20, false, 60,   61,   254",
+        "24, false, 15,   13,   14",
+        "26, false, 7,    5,    6"})
+    void theLayoutOfANewNetwork(int prefix, boolean attachable, int nodes, int tasks, int services) {
+        AddressRange range = range("10.0.0.0/" + prefix);
+        NetworkParts parts = NetworkParts.forNew(range, attachable);
+
+        assertThat(parts.nodes()).isEqualTo(nodes);
+        assertThat(parts.places(1, attachable).count()).isEqualTo(tasks);
+        assertThat(parts.services()).isEqualTo(services);
+        assertThat(parts.ofNode(1).address(0)).isEqualTo(range.address(parts.virtualIps().size()));
+        assertThat(parts.ofNode(nodes).address(parts.ofNode(nodes).size() - 1))
+                .isEqualTo(range.address(range.size() - 1));
+    }
 }

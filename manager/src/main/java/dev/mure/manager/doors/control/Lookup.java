@@ -51,8 +51,8 @@ public final class Lookup {
 
     /** Of a secret or config an older version only if its id was given. */
     public static NamedObject object(ClusterState state, KindCase kind, String reference) throws Refusal {
-        return one(FileReference.word(kind), reference, exact(state, kind, reference), state.objects(kind).stream(),
-                NamedObject::getId);
+        return one(FileReference.word(kind), reference, exact(state, kind, reference),
+                state.objects(kind).stream().filter(Lookup::isVisible), NamedObject::getId);
     }
 
     /** The present version of a secret or config. */
@@ -63,8 +63,13 @@ public final class Lookup {
 
     /** That of this id, else of this name. */
     public static Optional<NamedObject> exact(ClusterState state, KindCase kind, String reference) {
-        return state.object(reference).filter(object -> object.getKindCase() == kind)
+        return state.object(reference).filter(object -> object.getKindCase() == kind && isVisible(object))
                 .or(() -> state.objectNamed(kind, reference));
+    }
+
+    /** A removed network is kept only for its stopping tasks. */
+    private static boolean isVisible(NamedObject object) {
+        return !object.hasNetwork() || !object.getSuperseded();
     }
 
     /**

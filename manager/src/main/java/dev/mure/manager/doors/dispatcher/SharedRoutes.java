@@ -2,6 +2,7 @@ package dev.mure.manager.doors.dispatcher;
 
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
+import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.planning.traffic.AllRoutes;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
@@ -34,7 +35,7 @@ final class SharedRoutes {
     /** What a session has to send to get to an edition. */
     record News(Edition edition, List<Routes> messages) {}
 
-    private record Readers(long editionIndex, boolean byTargets) {}
+    private record Readers(long editionIndex, int level) {}
 
     /** @param index of the newest state, for which the edition still holds */
     private record Current(Edition edition, long index, Map<Readers, News> built) {}
@@ -64,11 +65,15 @@ final class SharedRoutes {
         if (now.edition.index == sent.index || now.index < leastIndex) {
             return Optional.empty();
         }
-        boolean byTargets = FeatureLevel.of(agent.getFeatureLevel()) >= TARGET_CHANGES_LEVEL;
-        AllRoutes routes = now.edition.routes;
-        return Optional.of(now.built.computeIfAbsent(new Readers(sent.index, byTargets), _ -> new News(now.edition,
+        int level = FeatureLevel.of(agent.getFeatureLevel());
+        return Optional.of(now.built.computeIfAbsent(new Readers(sent.index, level), _ -> new News(now.edition,
                 sent.equals(Edition.NONE)
-                        ? routes.complete(now.index)
-                        : routes.since(sent.routes, now.index, byTargets))));
+                        ? readable(now.edition, level).complete(now.index)
+                        : readable(now.edition, level).since(readable(sent, level), now.index,
+                                level >= TARGET_CHANGES_LEVEL))));
+    }
+
+    private static AllRoutes readable(Edition edition, int level) {
+        return level >= NetworkLayouts.LEVEL ? edition.routes : edition.routes.withoutLayouts();
     }
 }

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.explain.NextStep.Step;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.scheduler.Shortage;
 import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellText;
 import dev.mure.node.registry.RegistryName;
@@ -109,7 +110,8 @@ final class FailureAdvice {
                         case COMMAND_MISSING ->
                                 new Step("name a command that the image has", update + "--entrypoint COMMAND " + name);
                         case UNHEALTHY -> new Step(
-                                "mend what the check found; if the program only takes long to start, give it time",
+                                peerHint(service, spec)
+                                        + "mend what the check found; if the program only takes long to start, give it time",
                                 update + "--health-start-period 1m " + name);
                         default -> failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
                                 ? new Step("if it is there to end, say so; else mend what makes it end",
@@ -120,6 +122,16 @@ final class FailureAdvice {
                     });
             default -> null;
         });
+    }
+
+    /** More time does not help members that wait for each other under a name that only ready tasks have. */
+    private static String peerHint(Service service, TaskSpec spec) {
+        String name = service.getName();
+        boolean several = service.hasGlobal() || service.getReplicated().getReplicas() > 1;
+        return several && !TaskNetworks.of(spec).isEmpty()
+                ? "if the tasks must find each other first, have them call " + name + ".1, " + name + ".2 and so on: "
+                        + name + " and tasks." + name + " lead to healthy tasks only; else "
+                : "";
     }
 
     private boolean hasEngine(Task task) {

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.network;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
+import dev.mure.node.NetworkParts;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.NamedObject;
@@ -27,6 +28,7 @@ public final class TakenRanges {
             Stream.of("10.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16").map(TakenRanges::range).toList();
     private static final int NETWORK_PREFIX = 18;
     private static final int MESH_PREFIX = 20;
+    private static final int RESERVED_LARGE_RANGES = 8;
     private static final List<Taken> NEVER = List.of(new Taken(range("0.0.0.0/8"), "0.0.0.0/8, which leads nowhere"),
             new Taken(range("127.0.0.0/8"), "127.0.0.0/8, where every machine finds itself"),
             new Taken(range("169.254.0.0/16"), "169.254.0.0/16, which machines give themselves"),
@@ -42,7 +44,8 @@ public final class TakenRanges {
         List<Taken> taken = new ArrayList<>(NEVER);
         for (NamedObject network : state.objects(NamedObject.KindCase.NETWORK)) {
             AddressRange.parse(network.getNetwork().getSubnet())
-                    .ifPresent(range -> taken.add(new Taken(range, range + " of network " + network.getName())));
+                    .ifPresent(range -> taken.add(new Taken(range, range + " of network " + network.getName()
+                            + (network.getSuperseded() ? ", which is removed once its last task has stopped" : ""))));
         }
         state.cluster().map(Cluster::getMeshSubnet).flatMap(AddressRange::parse)
                 .ifPresent(range -> taken.add(new Taken(range, range + ", by which nodes reach each other")));
@@ -74,7 +77,17 @@ public final class TakenRanges {
 
     /** The first free range for a network. */
     public Optional<AddressRange> freeForNetwork() {
-        return POOLS.stream().flatMap(pool -> parts(pool, NETWORK_PREFIX, false)).filter(this::isFree).findFirst();
+        return free(NETWORK_PREFIX).findFirst();
+    }
+
+    /** The first free large range for an attachable network; empty if the last ones are left for smaller networks. */
+    public Optional<AddressRange> freeForAttachable() {
+        List<AddressRange> free = free(NetworkParts.ATTACHABLE_PREFIX).limit(RESERVED_LARGE_RANGES + 1).toList();
+        return free.size() > RESERVED_LARGE_RANGES ? Optional.of(free.getFirst()) : Optional.empty();
+    }
+
+    private Stream<AddressRange> free(int prefix) {
+        return POOLS.stream().flatMap(pool -> parts(pool, prefix, false)).filter(this::isFree);
     }
 
     /** The last free range for the mesh, so that networks stay side by side. */

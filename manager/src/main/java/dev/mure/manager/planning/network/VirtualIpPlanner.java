@@ -5,7 +5,6 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.node.AddressRange;
 import dev.mure.node.NetworkParts;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.NamedObject;
@@ -75,21 +74,20 @@ public final class VirtualIpPlanner implements Planner {
     /** Where the search begins depends on the service, so that the address of one that was removed is not the next one's at once. */
     private static Optional<NetworkAddress> free(ClusterState state, String network, Service service,
             Set<NetworkAddress> given) {
-        Optional<AddressRange> range = TaskNetworks.find(state, network)
+        Optional<NetworkParts> parts = TaskNetworks.find(state, network)
                 .map(NamedObject::getNetwork)
-                .flatMap(found -> AddressRange.parse(found.getSubnet()))
-                .map(found -> new NetworkParts(found).virtualIps());
-        if (range.isEmpty()) {
+                .flatMap(NetworkLayouts::parts);
+        if (parts.isEmpty()) {
             return Optional.empty();
         }
         Set<NetworkAddress> taken = new HashSet<>(given);
         state.services().forEach(other -> taken.addAll(other.getVirtualIpsList()));
-        int count = most(range.get());
+        int count = parts.get().services();
         int begin = Math.floorMod(service.getId().hashCode(), count);
         for (int i = 0; i < count; i++) {
             NetworkAddress address = NetworkAddress.newBuilder()
                     .setNetworkId(network)
-                    .setAddress(range.get().address(1 + (begin + i) % count))
+                    .setAddress(parts.get().virtualIps().address(1 + (begin + i) % count))
                     .build();
             if (!taken.contains(address)) {
                 given.add(address);
@@ -97,10 +95,5 @@ public final class VirtualIpPlanner implements Planner {
             }
         }
         return Optional.empty();
-    }
-
-    /** How many services can have an address of their own there. */
-    public static int most(AddressRange virtualIps) {
-        return (int) virtualIps.size() - 2;
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.orchestrator;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.network.MeshPlanner;
+import dev.mure.manager.planning.network.NetworkRemovalPlanner;
 import dev.mure.manager.planning.network.VirtualIpPlanner;
 import dev.mure.manager.planning.rollout.RevisionPlanner;
 import dev.mure.manager.planning.rollout.RolloutPlanner;
@@ -56,6 +57,7 @@ public final class Planners {
                 new VirtualIpPlanner(),
                 new Scheduler(mostAtOnce),
                 new ReaperPlanner(),
+                new NetworkRemovalPlanner(),
                 new FilePlanner());
     }
 }

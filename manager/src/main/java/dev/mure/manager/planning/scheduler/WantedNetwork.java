@@ -1,9 +1,11 @@
 package dev.mure.manager.planning.scheduler;
 
+import dev.mure.features.FeatureLevel;
+import dev.mure.features.NewFields;
 import dev.mure.manager.planning.MeshNodes;
 import dev.mure.manager.planning.Obstacle;
+import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.state.spec.TaskNetworks;
-
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
 import dev.mure.node.NetworkParts;
@@ -18,8 +20,9 @@ import java.util.Optional;
  * A network that a task is to be in, as nodes are asked for it.
  *
  * @param parts absent if the network was removed
+ * @param level the feature level that an agent needs to lay out the network
  */
-public record WantedNetwork(String id, String name, Optional<NetworkParts> parts, boolean attachable) {
+public record WantedNetwork(String id, String name, Optional<NetworkParts> parts, boolean attachable, int level) {
 
     /** Why a node can't take tasks of a network, whatever is free there; the words tell it without the node's name. */
     public record Hindrance(Obstacle obstacle, String words) {}
@@ -32,8 +35,9 @@ public record WantedNetwork(String id, String name, Optional<NetworkParts> parts
     private static WantedNetwork of(ClusterState state, String id) {
         Optional<NamedObject> network = TaskNetworks.find(state, id);
         return new WantedNetwork(id, network.map(NamedObject::getName).orElse(id),
-                network.flatMap(found -> AddressRange.parse(found.getNetwork().getSubnet())).map(NetworkParts::new),
-                network.filter(found -> found.getNetwork().getAttachable()).isPresent());
+                network.map(NamedObject::getNetwork).flatMap(NetworkLayouts::parts),
+                network.filter(found -> found.getNetwork().getAttachable()).isPresent(),
+                network.map(found -> NewFields.in(found.getNetwork()).level()).orElse(FeatureLevel.FIRST));
     }
 
     /** Empty if the node has a part of the network's addresses. */
@@ -45,6 +49,9 @@ public record WantedNetwork(String id, String name, Optional<NetworkParts> parts
             return Optional.of(new Hindrance(Obstacle.NETWORK,
                     "no networks: "
                             + MeshNodes.trouble(node).orElse("there are more nodes than the mesh has room for")));
+        }
+        if (FeatureLevel.of(node.getDescription().getFeatureLevel()) < level) {
+            return Optional.of(new Hindrance(Obstacle.NETWORK, "network " + name + " needs a newer agent"));
         }
         if (node.getMeshNumber() > parts.get().nodes()) {
             return Optional.of(new Hindrance(Obstacle.ADDRESS,

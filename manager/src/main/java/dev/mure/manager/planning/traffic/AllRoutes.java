@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.traffic;
 
 import dev.mure.manager.planning.network.MeshView;
+import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.state.limits.Parts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -31,6 +32,11 @@ import java.util.function.UnaryOperator;
 public record AllRoutes(Map<String, Route> services, List<String> removedNodes, Mesh mesh) {
 
     public static final AllRoutes NONE = new AllRoutes(Map.of(), List.of(), Mesh.getDefaultInstance());
+
+    /** Returns the routes for an agent that does not know stored network layouts. */
+    public AllRoutes withoutLayouts() {
+        return new AllRoutes(services, removedNodes, NetworkLayouts.forOlderAgents(mesh));
+    }
 
     /** The same after a change of the state. */
     public AllRoutes after(ClusterState state, StateDelta delta) {
@@ -114,15 +120,24 @@ public record AllRoutes(Map<String, Route> services, List<String> removedNodes, 
         if (before == null) {
             return later;
         }
+        Route.Builder shortened = later.toBuilder().clearTargets().clearStarting()
+                .setTargetChanges(changes(before.getTargetsList(), later.getTargetsList()));
+        if (before.getStartingCount() > 0 || later.getStartingCount() > 0) {
+            shortened.setStartingChanges(changes(before.getStartingList(), later.getStartingList()));
+        }
+        return shortened.build();
+    }
+
+    private static TargetChanges changes(List<RouteTarget> before, List<RouteTarget> later) {
         Map<String, RouteTarget> gone = new LinkedHashMap<>();
-        before.getTargetsList().forEach(target -> gone.put(target.getTaskId(), target));
+        before.forEach(target -> gone.put(target.getTaskId(), target));
         TargetChanges.Builder changes = TargetChanges.newBuilder();
-        for (RouteTarget target : later.getTargetsList()) {
+        for (RouteTarget target : later) {
             if (!gone.remove(target.getTaskId(), target)) {
                 changes.addAdded(target);
             }
         }
-        return later.toBuilder().clearTargets().setTargetChanges(changes.addAllRemovedTaskIds(gone.keySet())).build();
+        return changes.addAllRemovedTaskIds(gone.keySet()).build();
     }
 
     private static List<Routes> messages(long index, Routes.Builder first, List<Route> changed) {

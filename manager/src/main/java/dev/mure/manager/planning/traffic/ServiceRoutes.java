@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.traffic;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.AgentAbility;
 import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -14,6 +15,7 @@ import dev.mure.v1.RouteNetwork;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -37,6 +39,7 @@ public final class ServiceRoutes {
         Route.Builder route = Route.newBuilder()
                 .setServiceId(service.getId())
                 .setServiceName(service.getName())
+                .setStack(StackLabel.in(service.getLabelsList()).orElse(""))
                 // The swarm still answers on them.
                 .addAllPorts(Arrivals.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllNetworks(networks);
@@ -51,6 +54,9 @@ public final class ServiceRoutes {
                 othersComing |= TaskStates.wanted(task) && !TaskStates.ended(task);
                 if (serves) {
                     route.addTargets(target(service, task, node.get()));
+                } else if (isStarting(task)) {
+                    route.addStarting(RouteTarget.newBuilder().setTaskId(task.getId()).setSlot(task.getSlot())
+                            .addAllAddresses(task.getAddressesList()));
                 }
             } else if (serves && node.get().getState() == NodeState.NODE_STATE_DOWN) {
                 route.addAway(target(service, task, node.get()).clearTrafficAddress());
@@ -59,6 +65,12 @@ public final class ServiceRoutes {
         // Nothing takes the place of a task that is bound to its node.
         return route.setTasksExpected((service.hasGlobal() || service.getReplicated().getReplicas() != 0)
                 && (route.getAwayCount() == 0 || othersComing)).build();
+    }
+
+    /** From its assignment on, so that a program can resolve its own slot's name in its first moment. */
+    private static boolean isStarting(Task task) {
+        return task.getAddressesCount() > 0 && TaskStates.wanted(task)
+                && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING);
     }
 
     private static RouteTarget.Builder target(Service service, Task task, Node node) {

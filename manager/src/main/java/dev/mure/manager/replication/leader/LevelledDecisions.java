@@ -12,7 +12,8 @@ import java.util.Optional;
 
 /**
  * Lets something new into the log only when every manager knows it, for an older one would have to stop. The first transaction that uses
- * it raises the cluster's feature level, and from then on older managers are shut out.
+ * it raises the cluster's feature level, and from then on older managers are shut out. A decision that is too new is
+ * retried below that level, so that it can do without an optional feature.
  */
 public final class LevelledDecisions implements Decisions {
 
@@ -43,25 +44,32 @@ public final class LevelledDecisions implements Decisions {
             throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
         Deadline end = Deadline.in(timeout);
         int known = FeatureLevel.FIRST;
+        int ceiling = FeatureLevel.OWN;
+        Optional<Refusal> refusal = Optional.empty();
         while (true) {
             Duration left = end.left();
-            switch (decisions.commit(upTo(known, decision), left)) {
+            switch (decisions.commit(upTo(known, ceiling, decision), left)) {
                 case Try.Committed<R>(R answer) -> {
                     return answer;
                 }
                 case Try.TooNew<R>(NewFields fields) -> {
-                    requireKnownByAll(fields);
-                    known = fields.level();
+                    if (refusal.isPresent() && fields.level() > ceiling) {
+                        throw refusal.get();
+                    }
+                    refusal = unlessKnownByAll(fields);
+                    if (refusal.isPresent()) {
+                        ceiling = fields.level() - 1;
+                    } else {
+                        known = fields.level();
+                    }
                 }
             }
         }
     }
 
-    private void requireKnownByAll(NewFields fields) throws Refusal {
-        Optional<String> obstacle = ManagerLevel.obstacle(fields.level(), managers.ask());
-        if (obstacle.isPresent()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, fields.summary() + ": " + obstacle.get());
-        }
+    private Optional<Refusal> unlessKnownByAll(NewFields fields) {
+        return ManagerLevel.obstacle(fields.level(), managers.ask())
+                .map(obstacle -> new Refusal(Refusal.Kind.FAILED_PRECONDITION, fields.summary() + ": " + obstacle));
     }
 
     /**
@@ -69,9 +77,9 @@ public final class LevelledDecisions implements Decisions {
      *
      * @param known by all managers: so far the cluster's level may rise
      */
-    private static <R> Decision<Try<R>> upTo(int known, Decision<R> decision) {
+    private static <R> Decision<Try<R>> upTo(int known, int ceiling, Decision<R> decision) {
         return (pending, now) -> {
-            Decided<R> decided = decision.decide(pending, now);
+            Decided<R> decided = decision.decide(pending.withLevelCeiling(ceiling), now);
             NewFields fields = NewFields.in(Transaction.newBuilder().addAllMutations(decided.mutations()).build());
             if (fields.level() > Math.max(known, pending.featureLevel())) {
                 return Decided.unchanged(new Try.TooNew<>(fields));

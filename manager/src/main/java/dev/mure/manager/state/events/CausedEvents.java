@@ -26,6 +26,7 @@ import java.util.TreeMap;
  */
 record CausedEvents(ClusterState before, ClusterState after, String author) {
 
+    private static final int MARKED_NETWORKS_SINCE_LEVEL = 10;
     private static final String CREATE = "create";
     private static final String UPDATE = "update";
     private static final String REMOVE = "remove";
@@ -114,7 +115,10 @@ record CausedEvents(ClusterState before, ClusterState after, String author) {
         Optional<NamedObject> old = before.object(id).filter(object -> !object.getSuperseded());
         Optional<NamedObject> now = after.object(id).filter(object -> !object.getSuperseded());
         String type = now.or(() -> old).map(NamedObject::getKindCase).map(CausedEvents::type).orElse("");
-        if (type.isEmpty() || (now.isEmpty() && after.object(id).isPresent())) {
+        // All managers must derive the same events, and older ones see none in a network that is marked as removed.
+        boolean removedNetwork = old.filter(NamedObject::hasNetwork).isPresent()
+                && after.featureLevel() >= MARKED_NETWORKS_SINCE_LEVEL;
+        if (type.isEmpty() || (now.isEmpty() && after.object(id).isPresent() && !removedNetwork)) {
             return Optional.empty();
         }
         boolean known = now.isPresent() && before.objectNamed(now.get().getKindCase(), now.get().getName()).isPresent();

@@ -63,7 +63,8 @@ public final class TaskNetworks {
 
     /** The first of a spec that was removed. Without it no task of that spec can start any more. */
     public static Optional<String> missing(ClusterState state, TaskSpec spec) {
-        return of(spec).stream().filter(id -> find(state, id).isEmpty()).findFirst();
+        return of(spec).stream().filter(id -> find(state, id).filter(found -> !found.getSuperseded()).isEmpty())
+                .findFirst();
     }
 
     /** Names of those that have addresses of a machine's range. */

@@ -35,7 +35,7 @@ public final class ClusterState {
     private static final int FORMAT_WITH_LEVEL = 2;
     private static final ClusterState EMPTY = new ClusterState(0, 0, Timestamp.getDefaultInstance(), Optional.empty(),
             TreePMap.empty(), ServiceTable.EMPTY, RevisionTable.EMPTY, TreePMap.empty(), TaskTable.EMPTY,
-            RequestTable.after(0), ObjectTable.EMPTY, EventTable.EMPTY);
+            RequestTable.after(0), ObjectTable.EMPTY, EventTable.EMPTY, FeatureLevel.OWN);
 
     private final long index;
     private final long clockMillis;
@@ -49,11 +49,13 @@ public final class ClusterState {
     private final RequestTable requests;
     private final ObjectTable objects;
     private final EventTable events;
+    /** Not replicated: lowered only on the copy that one decision sees. */
+    private final int levelCeiling;
 
     ClusterState(long index, long clockMillis, Timestamp wallTime, Optional<Cluster> cluster,
             TreePMap<String, Node> nodes, ServiceTable services, RevisionTable revisions,
             TreePMap<String, Rollout> rollouts, TaskTable tasks, RequestTable requests, ObjectTable objects,
-            EventTable events) {
+            EventTable events, int levelCeiling) {
         this.index = index;
         this.clockMillis = clockMillis;
         this.wallTime = wallTime;
@@ -66,6 +68,7 @@ public final class ClusterState {
         this.requests = requests;
         this.objects = objects;
         this.events = events;
+        this.levelCeiling = levelCeiling;
     }
 
     /** The state before anything was applied: no cluster yet. */
@@ -101,6 +104,21 @@ public final class ClusterState {
     /** What entries of the log may hold: every manager knows it. */
     public int featureLevel() {
         return cluster.map(known -> FeatureLevel.of(known.getFeatureLevel())).orElse(FeatureLevel.FIRST);
+    }
+
+    /** Whether a decision may choose an optional feature of that level. */
+    public boolean mayUseLevel(int level) {
+        return level <= levelCeiling;
+    }
+
+    /** Returns this state for a decision that has to do without optional features above a level. */
+    public ClusterState withLevelCeiling(int level) {
+        return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
+                requests, objects, events, level);
+    }
+
+    int levelCeiling() {
+        return levelCeiling;
     }
 
     public Optional<Node> node(String id) {

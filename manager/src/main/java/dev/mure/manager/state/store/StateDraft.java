@@ -31,6 +31,7 @@ final class StateDraft {
     private RequestTable requests;
     private ObjectTable objects;
     private EventTable events;
+    private final int levelCeiling;
     private final StateDelta.Builder delta = new StateDelta.Builder();
 
     /** Begins with what a state holds. */
@@ -47,6 +48,7 @@ final class StateDraft {
         requests = base.requestTable();
         objects = base.objectTable();
         events = base.eventTable();
+        levelCeiling = base.levelCeiling();
     }
 
     /** Begins with what the header of a snapshot says, and without any object. */
@@ -61,7 +63,7 @@ final class StateDraft {
     /** The state as it is now. */
     ClusterState build() {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                requests, objects, events);
+                requests, objects, events, levelCeiling);
     }
 
     /** What changed since the draft was begun. */

@@ -18,6 +18,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.NetworkLayout;
 import dev.mure.v1.NetworkMembership;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.NodeDescription;
@@ -122,7 +123,8 @@ class NetworksTest {
         assertThat(network.getId()).isEqualTo(id);
         assertThat(network.getLabelsList()).extracting(Label::getKey).containsExactly("a", "b");
         assertThat(network.getNetwork()).isEqualTo(Network.newBuilder().setSubnet("10.80.0.0/16").setInternal(true)
-                .setAttachable(true).addOptions(Label.newBuilder().setKey("encrypted")).build());
+                .setAttachable(true).addOptions(Label.newBuilder().setKey("encrypted"))
+                .setLayout(NetworkLayout.newBuilder().setVirtualIpPrefix(20).setNodePrefix(23)).build());
         assertThat(list(id.substring(0, 6))).containsExactly(network);
 
         var _ = control.removeNetwork(RemoveNetworkRequest.newBuilder().setNetwork("web").build());
@@ -193,10 +195,12 @@ class NetworksTest {
                         .build(),
                 Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("t").setServiceId("s").setSlot(1)
                         .setRevision(1)).build());
-        assertThatExceptionOfType(StatusRuntimeException.class)
-                .isThrownBy(() -> control.withDeadlineAfter(1, TimeUnit.SECONDS)
-                        .removeNetwork(RemoveNetworkRequest.newBuilder().setNetwork("shop").build()))
-                .withMessageContaining("try again when they have stopped");
+        var _ = control.withDeadlineAfter(4, TimeUnit.SECONDS)
+                .removeNetwork(RemoveNetworkRequest.newBuilder().setNetwork("shop").build());
+        assertThat(list()).as("a task that outlasts the wait does not fail the removal").isEmpty();
+        assertThatExceptionOfType(StatusRuntimeException.class).isThrownBy(() -> list(network))
+                .withMessageStartingWith("NOT_FOUND");
+        assertThat(create("shop", "")).isEqualTo(network);
 
         CompletableFuture<Void> removal = CompletableFuture.runAsync(() -> remove("shop"));
         await().until(() -> state.isFollowed("network-removal"));

@@ -3,6 +3,7 @@ package dev.mure.manager.doors.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.object.CreateNetwork;
@@ -67,9 +68,9 @@ class ServiceNetworksTest {
         return spec.build();
     }
 
-    private void create(ServiceSpec spec) throws Refusal {
-        decide(new CreateService("id-of-" + spec.getName(), spec, new GivenLogin(Optional.empty()),
-                LookedUpImage.NONE));
+    private List<String> create(ServiceSpec spec) throws Refusal {
+        return decide(new CreateService("id-of-" + spec.getName(), spec, new GivenLogin(Optional.empty()),
+                LookedUpImage.NONE)).getWarningsList();
     }
 
     private void update(String name, String... networks) throws Refusal {
@@ -164,8 +165,6 @@ class ServiceNetworksTest {
         update("api", "shop");
         refused(new RemoveNetwork("back"), "back is used by service api");
         decide(new RemoveService("api"));
-        refused(new RemoveNetwork("back"),
-                "back is used by tasks of service api, which was removed: try again when they have stopped");
         state.apply(Mutation.newBuilder().setRemoveTask("t").build());
         decide(new RemoveNetwork("back"));
         assertThat(state.current().object("id-of-back")).isEmpty();
@@ -182,5 +181,25 @@ class ServiceNetworksTest {
         assertThat(Rollback.target(state.current(), service("web"))).isEmpty();
         refused(new RollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(1).build()),
                 "revision 1 of service web can't run any more: its network of the id id-of-back was removed");
+    }
+
+    private static ServiceSpec inStack(String stack, String name, String... networks) {
+        return spec(stack + "_" + name, networks).toBuilder().addAllLabels(StackLabel.with(List.of(), stack)).build();
+    }
+
+    @Test
+    void anAliasThatIsTakenOutsideTheStackWarns() throws Exception {
+        assertThat(create(inStack("prod", "db", "shop,db"))).isEmpty();
+        assertThat(create(inStack("prod", "replica", "shop,db"))).as("shared within the stack").isEmpty();
+        assertThat(create(inStack("stage", "db", "back,db"))).as("in another network").isEmpty();
+        assertThat(create(inStack("test", "db", "shop,DB"))).containsExactly("alias DB is taken in network shop by"
+                + " prod_db and 1 more: callers reach any of them unless their own stack has one: call this service"
+                + " test_db");
+
+        create(spec("cache"));
+        assertThat(decide(new UpdateService(UpdateServiceRequest.newBuilder().setService("cache")
+                .setSpecVersion(service("cache").getSpecVersion()).setSpec(spec("cache", "back,db")).build(),
+                LookedUpImage.NONE)).getWarningsList()).singleElement().asString()
+                .startsWith("alias db is taken in network back by stage_db:");
     }
 }

@@ -502,6 +502,16 @@ class PlantedProblemsTest {
     // ---- the rest
 
     @Test
+    void unhealthyMembersOfANetworkAreToldOfTheNamesOfSlots() {
+        Scenario web = sized(1).joinsNetworks("n1").network("shop", "10.80.0.0/18").attach("shop").scale(2);
+        Scenario failed = fail(web, web.newest(1), TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
+                "task: unhealthy container: no peers");
+
+        assertThat(all(failed, ManagersSeen.ALL).getFirst().getStep())
+                .contains("have them call web.1, web.2 and so on: web and tasks.web lead to healthy tasks only");
+    }
+
+    @Test
     void whereAllIsWellNothingIsSaid() {
         assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagersSeen.ALL)).isEmpty();
         assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000).availability("n1", Node.Availability.DRAIN)

@@ -3,11 +3,13 @@ package dev.mure.manager.planning.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.NetworkMembership;
 import dev.mure.v1.Node;
+import dev.mure.v1.Route;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.List;
@@ -124,5 +126,18 @@ class AddressesTest {
         web.commit(Mutation.newBuilder().setPutService(web.service().toBuilder()
                 .setEndpoint(EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.DNSRR))));
         assertThat(virtualIps(web)).isEmpty();
+    }
+
+    @Test
+    void aTaskIsInTheRouteAsStartingUntilItRuns() {
+        Scenario web = shop(1).scale(1);
+        Route starting = ServiceRoutes.of(web.state(), web.service().getId()).orElseThrow();
+        assertThat(starting.getTargetsList()).isEmpty();
+        assertThat(starting.getStartingList()).singleElement()
+                .satisfies(task -> assertThat(task.getAddressesList()).isEqualTo(web.newest(1).getAddressesList()));
+
+        Route running = ServiceRoutes.of(web.settle().state(), web.service().getId()).orElseThrow();
+        assertThat(running.getTargetsList()).hasSize(1);
+        assertThat(running.getStartingList()).isEmpty();
     }
 }

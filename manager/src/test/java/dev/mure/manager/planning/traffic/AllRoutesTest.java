@@ -62,4 +62,16 @@ class AllRoutesTest {
         assertThat(parts).map(Routes::getMore).containsExactly(true, false);
         assertThat(parts).flatMap(Routes::getChangedList).map(Route::getServiceId).containsExactly("a", "b", "c");
     }
+
+    @Test
+    void startingTasksAreSentAsChangesToo() {
+        AllRoutes before = all(route("web", 1, 1).addStarting(target(2, "")).addStarting(target(3, "")));
+        AllRoutes after = all(route("web", 1, 1).addStarting(target(3, "")).addStarting(target(4, "")));
+
+        Route sent = after.since(before, 7, true).getFirst().getChanged(0);
+
+        assertThat(sent.getStartingList()).isEmpty();
+        assertThat(sent.getStartingChanges()).isEqualTo(TargetChanges.newBuilder()
+                .addRemovedTaskIds(target(2, "").getTaskId()).addAdded(target(4, "")).build());
+    }
 }

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.doors.control.object.CreateNetwork;
 import dev.mure.manager.state.store.Applied;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.Network;
 import dev.mure.v1.Revision;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
@@ -90,5 +93,21 @@ class LevelledDecisionsTest {
                 .hasMessage("init, read_only: needs a newer version on m2; m4 does not answer");
         assertThat(log.state.revision("web", 1)).isEmpty();
         assertThat(log.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
+    }
+
+    private Network createNetwork(String name, ManagerLevel manager) throws Exception {
+        var _ = new LevelledDecisions(log, () -> List.of(manager))
+                .commit(new CreateNetwork(name, CreateNetworkRequest.newBuilder().setName(name).build()), SOON);
+        return log.state.object(name).orElseThrow().getNetwork();
+    }
+
+    @Test
+    void anOptionalFeatureIsLeftOutWhileAManagerIsOlderOrSilent() throws Exception {
+        assertThat(createNetwork("a", ManagerLevel.of("m2", 9)).hasLayout()).isFalse();
+        assertThat(createNetwork("b", ManagerLevel.silent("m2")).hasLayout()).isFalse();
+        assertThat(log.state.featureLevel()).isEqualTo(4);
+
+        assertThat(createNetwork("c", ManagerLevel.of("m2", 10)).hasLayout()).isTrue();
+        assertThat(log.state.featureLevel()).isEqualTo(10);
     }
 }

@@ -2,6 +2,7 @@ package dev.mure.manager.doors.control.object;
 
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.planning.network.TakenRanges;
 import dev.mure.manager.planning.network.TakenRanges.Taken;
 import dev.mure.manager.replication.leader.Decided;
@@ -9,6 +10,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
+import dev.mure.node.NetworkParts;
 import dev.mure.node.PacketSize;
 import dev.mure.spec.ObjectValidation;
 import dev.mure.v1.Cluster;
@@ -18,6 +20,7 @@ import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Network;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -41,8 +44,14 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
             throw new Refusal(Refusal.Kind.ALREADY_EXISTS,
                     "network " + request.getName() + " already exists: use another name");
         }
+        Optional<NamedObject> removed = pending.objects(KindCase.NETWORK).stream().filter(this::canRestore).findFirst();
+        if (removed.isPresent()) {
+            Network network = removed.get().getNetwork();
+            return decided(pending, removed.get().getId(), network, List.of(), List.of());
+        }
         TakenRanges taken = TakenRanges.of(pending);
-        AddressRange range = range(taken);
+        Optional<String> withoutLayout = NetworkLayouts.obstacle(pending);
+        AddressRange range = range(taken, withoutLayout.isEmpty());
         List<Mutation> mutations = new ArrayList<>();
         if (cluster.getMeshSubnet().isEmpty()) {
             AddressRange mesh =
@@ -51,20 +60,59 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
                     .setPutCluster(cluster.toBuilder().setMeshSubnet(mesh.toString()))
                     .build());
         }
+        Network.Builder network = settings().setSubnet(range.toString());
+        if (withoutLayout.isEmpty()) {
+            network.setLayout(NetworkLayouts.forNew(range, network.getAttachable()));
+        }
+        return decided(pending, id, network.build(), mutations, capacityWarning(range, withoutLayout));
+    }
+
+    /** A removed network whose last tasks are still stopping keeps its range and its bridges, so it is used again. */
+    private boolean canRestore(NamedObject known) {
+        Network.Builder wanted = settings();
+        Network present = known.getNetwork();
+        return known.getSuperseded() && known.getName().equals(request.getName())
+                && (wanted.getSubnet().isEmpty()
+                        || AddressRange.parse(wanted.getSubnet()).equals(AddressRange.parse(present.getSubnet())))
+                && wanted.clearSubnet().build().equals(present.toBuilder().clearSubnet().clearLayout().build());
+    }
+
+    private Network.Builder settings() {
+        return request.getNetwork().toBuilder().clearLayout().clearOptions()
+                .addAllOptions(sorted(request.getNetwork().getOptionsList()));
+    }
+
+    private List<String> capacityWarning(AddressRange range, Optional<String> withoutLayout) {
+        if (!request.getNetwork().getSubnet().isEmpty()) {
+            return List.of();
+        }
+        NetworkParts parts = new NetworkParts(range);
+        String network = "network " + request.getName();
+        if (withoutLayout.isPresent()) {
+            return List.of(network + " has virtual IPs for " + parts.services() + " services only, because "
+                    + withoutLayout.get() + ": for more, create it again when all nodes run this release");
+        }
+        return request.getNetwork().getAttachable() && range.prefix() > NetworkParts.ATTACHABLE_PREFIX
+                ? List.of(network + " carries " + parts.places(1, true).count() + " tasks per node only, because few"
+                        + " ranges are free: for more, give it a /" + NetworkParts.ATTACHABLE_PREFIX + " subnet")
+                : List.of();
+    }
+
+    private Decided<CreateNetworkResponse> decided(ClusterState pending, String networkId, Network network,
+            List<Mutation> before, List<String> capacity) {
+        List<Mutation> mutations = new ArrayList<>(before);
         mutations.add(Mutation.newBuilder().setPutObject(NamedObject.newBuilder()
-                .setId(id)
+                .setId(networkId)
                 .setName(request.getName())
                 .addAllLabels(sorted(request.getLabelsList()))
-                .setNetwork(request.getNetwork().toBuilder()
-                        .setSubnet(range.toString())
-                        .clearOptions()
-                        .addAllOptions(sorted(request.getNetwork().getOptionsList()))))
+                .setNetwork(network))
                 .build());
         return new Decided<>(mutations, Optional.empty(),
                 CreateNetworkResponse.newBuilder()
-                        .setId(id)
+                        .setId(networkId)
                         .setIndex(pending.index() + 1)
                         .addAllWarnings(warnings())
+                        .addAllWarnings(capacity)
                         .build());
     }
 
@@ -77,10 +125,12 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
                 .toList();
     }
 
-    private AddressRange range(TakenRanges taken) throws Refusal {
+    private AddressRange range(TakenRanges taken, boolean withLayout) throws Refusal {
         String subnet = request.getNetwork().getSubnet();
         if (subnet.isEmpty()) {
-            return taken.freeForNetwork().orElseThrow(() -> full("of 16384 addresses"));
+            Optional<AddressRange> large =
+                    withLayout && request.getNetwork().getAttachable() ? taken.freeForAttachable() : Optional.empty();
+            return large.or(taken::freeForNetwork).orElseThrow(() -> full("of 16384 addresses"));
         }
         String network = "network " + request.getName() + ": ";
         AddressRange range = AddressRange.parse(subnet).orElseThrow();

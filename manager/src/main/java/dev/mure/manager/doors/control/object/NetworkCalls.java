@@ -37,7 +37,7 @@ public final class NetworkCalls implements ControlMethods.Subject {
         methods.list(ControlGrpc.getListNetworksMethod(), (request, at) -> new NetworkViews(at).list(request));
     }
 
-    /** Scripts remove a service and its network one after the other. */
+    /** Scripts remove a service and its network one after the other, and may want the range for another network next. */
     private void awaitStops(String network) throws InterruptedException {
         Deadline end = Deadline.in(LeaderForwarding.waiting(STOPS, LeaderForwarding.timeLeft()));
         try (AppliedState.Changes changes = state.subscribe("network-removal",

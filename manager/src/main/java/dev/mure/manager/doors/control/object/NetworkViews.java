@@ -46,7 +46,7 @@ final class NetworkViews {
 
     private List<NamedObject> wanted(ListNetworksRequest request) throws Refusal {
         if (request.getNetworksCount() == 0) {
-            return state.objects(KindCase.NETWORK);
+            return state.objects(KindCase.NETWORK).stream().filter(network -> !network.getSuperseded()).toList();
         }
         List<NamedObject> found = new ArrayList<>();
         for (String network : request.getNetworksList()) {

@@ -1,7 +1,6 @@
 package dev.mure.manager.doors.control.object;
 
 import dev.mure.manager.doors.control.Lookup;
-
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
@@ -17,7 +16,8 @@ import java.util.Optional;
 
 /**
  * Removes a network that nothing is in: no service by its spec, and no task that runs or may have to start again. A revision that no
- * task runs does not hold it, but no rollback leads there any more.
+ * task runs does not hold it, but no rollback leads there any more. While tasks of removed services are still
+ * stopping in it, it is only marked as superseded, which hides it and frees its name.
  */
 public record RemoveNetwork(String reference) implements Decision<RemoveNetworkResponse> {
 
@@ -31,12 +31,10 @@ public record RemoveNetwork(String reference) implements Decision<RemoveNetworkR
             throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, network.getName() + " is used by service"
                     + (names.size() == 1 ? " " : "s ") + String.join(", ", names));
         }
-        if (!users.isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, network.getName() + " is used by tasks of service "
-                    + users.getFirst().getName() + ", which was removed: try again when they have stopped");
-        }
-        return new Decided<>(List.of(Mutation.newBuilder().setRemoveObject(network.getId()).build()),
-                Optional.empty(),
+        Mutation.Builder removal = users.isEmpty()
+                ? Mutation.newBuilder().setRemoveObject(network.getId())
+                : Mutation.newBuilder().setPutObject(network.toBuilder().clearMeta().setSuperseded(true));
+        return new Decided<>(List.of(removal.build()), Optional.empty(),
                 RemoveNetworkResponse.newBuilder().setId(network.getId()).setIndex(pending.index() + 1).build());
     }
 

@@ -53,6 +53,7 @@ public record CreateService(String id, ServiceSpec spec, GivenLogin login, Looke
                 .setIndex(pending.index() + 1)
                 .addAllWarnings(image.warnings())
                 .addAllWarnings(SpecWarnings.of(spec))
+                .addAllWarnings(PinnedNetworks.sharedAliases(pending, id, spec))
                 .build());
     }
 }

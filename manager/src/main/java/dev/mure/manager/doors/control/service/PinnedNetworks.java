@@ -1,11 +1,11 @@
 package dev.mure.manager.doors.control.service;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.planning.network.VirtualIpPlanner;
+import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.node.AddressRange;
 import dev.mure.node.NetworkParts;
 import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.EndpointSpec;
@@ -17,7 +17,9 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -63,9 +65,7 @@ public final class PinnedNetworks {
     /** Whoever comes too late would be found without one, and not know it. */
     private static void requireVirtualIp(ClusterState state, String serviceId, ServiceSpec spec, NamedObject network)
             throws Refusal {
-        int most = AddressRange.parse(network.getNetwork().getSubnet())
-                .map(range -> VirtualIpPlanner.most(new NetworkParts(range).virtualIps()))
-                .orElse(0);
+        int most = NetworkLayouts.parts(network.getNetwork()).map(NetworkParts::services).orElse(0);
         long others = state.services()
                 .stream()
                 .filter(other -> !other.getId().equals(serviceId) && !other.getRemoved()
@@ -96,6 +96,35 @@ public final class PinnedNetworks {
             }
         }
         return Optional.empty();
+    }
+
+    /** Returns a warning for each alias that a service outside the spec's stack has in the same network. */
+    static List<String> sharedAliases(ClusterState state, String serviceId, ServiceSpec spec) {
+        Optional<String> stack = StackLabel.in(spec.getLabelsList());
+        List<String> warnings = new ArrayList<>();
+        for (NetworkAttachment network : spec.getTask().getNetworksList()) {
+            Optional<NamedObject> found = Lookup.exact(state, KindCase.NETWORK, network.getTarget());
+            if (found.isEmpty()) {
+                continue;
+            }
+            for (String alias : network.getAliasesList()) {
+                List<String> others = state.services().stream()
+                        .filter(other -> !other.getRemoved() && !other.getId().equals(serviceId))
+                        .filter(other -> stack.isEmpty() || !StackLabel.names(other.getLabelsList(), stack.get()))
+                        .filter(other -> attachment(state, other, found.get().getId())
+                                .filter(there -> has(there, alias)).isPresent())
+                        .map(Service::getName)
+                        .sorted()
+                        .toList();
+                if (!others.isEmpty()) {
+                    warnings.add("alias " + alias + " is taken in network " + found.get().getName() + " by "
+                            + others.getFirst() + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : "")
+                            + ": callers reach any of them unless their own stack has one: call this service "
+                            + spec.getName());
+                }
+            }
+        }
+        return warnings;
     }
 
     /** The spec with names where it has ids, for people. */

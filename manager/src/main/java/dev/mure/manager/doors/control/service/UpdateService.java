@@ -182,6 +182,7 @@ public record UpdateService(UpdateServiceRequest request,
                 .addAllWarnings(image.warnings())
                 .addAllWarnings(warnings)
                 .addAllWarnings(SpecWarnings.of(request.getSpec()))
+                .addAllWarnings(PinnedNetworks.sharedAliases(pending, service.getId(), request.getSpec()))
                 .build());
     }
 }

@@ -51,7 +51,7 @@ record ExportedStack(ClusterState state, String name) {
     private static void add(StackSpec.Builder stack, NamedObject object) {
         if (object.hasNetwork()) {
             stack.addNetworksBuilder().setName(object.getName()).addAllLabels(object.getLabelsList())
-                    .setNetwork(object.getNetwork());
+                    .setNetwork(object.getNetwork().toBuilder().clearLayout());
         } else if (object.hasConfig()) {
             stack.addConfigsBuilder().setName(object.getName()).addAllLabels(object.getLabelsList())
                     .setData(object.getConfig().getData()).setTemplateDriver(object.getConfig().getTemplateDriver());

@@ -10,6 +10,7 @@ import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.v1.CreateNetworkRequest;
+import dev.mure.v1.CreateNetworkResponse;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.Label;
@@ -55,13 +56,13 @@ record StackObjects(Series series, IdSource ids, StackRollout.Builder rollout, D
             }
             return Effect.UNCHANGED;
         }
-        String id = ids.next();
-        answer.addAllWarnings(series.add(new CreateNetwork(id, CreateNetworkRequest.newBuilder()
+        CreateNetworkResponse created = series.add(new CreateNetwork(ids.next(), CreateNetworkRequest.newBuilder()
                 .setName(network.getName())
                 .addAllLabels(StackLabel.with(network.getLabelsList(), stack))
                 .setNetwork(network.getNetwork())
-                .build())).answer().getWarningsList());
-        rollout.addNewObjectIds(id);
+                .build())).answer();
+        answer.addAllWarnings(created.getWarningsList());
+        rollout.addNewObjectIds(created.getId());
         return Effect.CREATED;
     }
 

@@ -1,0 +1,51 @@
+package dev.mure.manager.planning.network;
+
+import dev.mure.features.NewFields;
+import dev.mure.manager.planning.MeshNodes;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.AddressRange;
+import dev.mure.node.NetworkParts;
+import dev.mure.v1.Mesh;
+import dev.mure.v1.Network;
+import dev.mure.v1.NetworkLayout;
+import java.util.Optional;
+
+/** Stored layouts of networks, which older managers and agents do not understand. */
+public final class NetworkLayouts {
+
+    /** The feature level of stored layouts. */
+    public static final int LEVEL =
+            NewFields.in(Network.newBuilder().setLayout(NetworkLayout.getDefaultInstance()).build()).level();
+
+    private NetworkLayouts() {}
+
+    /** Empty if the network has no usable range. */
+    public static Optional<NetworkParts> parts(Network network) {
+        NetworkLayout layout = network.getLayout();
+        return NetworkParts.of(network.getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix());
+    }
+
+    public static NetworkLayout forNew(AddressRange range, boolean attachable) {
+        NetworkParts parts = NetworkParts.forNew(range, attachable);
+        return NetworkLayout.newBuilder().setVirtualIpPrefix(parts.virtualIpPrefix()).setNodePrefix(parts.nodePrefix())
+                .build();
+    }
+
+    /** Returns the reason why a new network cannot store its layout; empty if it can. */
+    public static Optional<String> obstacle(ClusterState state) {
+        if (!state.mayUseLevel(LEVEL)) {
+            return Optional.of("a manager is older or does not answer");
+        }
+        return state.nodes().stream()
+                .filter(node -> MeshNodes.trouble(node).isEmpty() && node.getDescription().getFeatureLevel() < LEVEL)
+                .findFirst()
+                .map(node -> "the agent of " + node.getName() + " is older");
+    }
+
+    /** Returns the mesh without the networks that an older agent would lay out wrongly. */
+    public static Mesh forOlderAgents(Mesh mesh) {
+        return mesh.toBuilder().clearNetworks()
+                .addAllNetworks(mesh.getNetworksList().stream().filter(one -> !one.getNetwork().hasLayout()).toList())
+                .build();
+    }
+}

@@ -14,12 +14,15 @@ import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.docker.swarm.SwarmNode;
 import dev.mure.docker.swarm.SwarmService;
 import dev.mure.docker.swarm.SwarmTask;
+import dev.mure.docker.swarm.UnreadableService;
 import dev.mure.node.Deadline;
 import dev.mure.v1.CreateFileRequest;
+import dev.mure.v1.NetworkAttachment;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +31,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The Docker Swarm that services come from, at the engine of one of its managers. */
 final class Source {
@@ -51,15 +55,29 @@ final class Source {
     /** All that a plan needs. */
     SwarmSide read() {
         requireManager();
-        List<SwarmService> services = list("/services", SwarmService::new);
+        List<UnreadableService> unreadable = new ArrayList<>();
+        List<SwarmService> services =
+                list("/services", json -> service(json, unreadable)).stream().flatMap(Optional::stream).toList();
         Map<String, SwarmNetwork> networks = new HashMap<>();
         // One by one: the list has the engine's own "host" in place of the one that services name.
-        services.stream().flatMap(service -> service.spec().getTask().getNetworksList().stream())
-                .forEach(network -> networks.computeIfAbsent(network.getTarget(),
+        Stream.concat(unreadable.stream().flatMap(service -> service.networks().stream()),
+                services.stream().flatMap(service -> service.spec().getTask().getNetworksList().stream())
+                        .map(NetworkAttachment::getTarget))
+                .forEach(target -> networks.computeIfAbsent(target,
                         id -> one("/networks/" + encoded(id), SwarmNetwork::of)));
         return new SwarmSide(engine.toString(), list("/nodes", SwarmNode::of), services,
                 list("/tasks", SwarmTask::of).stream().collect(Collectors.groupingBy(SwarmTask::serviceId)), networks,
-                files("/configs"), files("/secrets"));
+                files("/configs"), files("/secrets"), List.copyOf(unreadable));
+    }
+
+    private static Optional<SwarmService> service(Fields json, List<UnreadableService> unreadable)
+            throws InvalidFieldException {
+        try {
+            return Optional.of(new SwarmService(json));
+        } catch (InvalidFieldException e) {
+            unreadable.add(UnreadableService.of(json, e));
+            return Optional.empty();
+        }
     }
 
     private void requireManager() {

@@ -29,6 +29,11 @@ public record SwarmNetwork(String name, String driver, List<Label> labels, Netwo
         return driver.equals("overlay");
     }
 
+    /** Every engine has it, so Mure needs none of that name. */
+    public boolean isBuiltIn() {
+        return isHost() || name.equals("bridge");
+    }
+
     /** Tasks in it have the network of their node. */
     public boolean isHost() {
         return name.equals("host");

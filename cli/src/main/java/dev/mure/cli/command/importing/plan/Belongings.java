@@ -41,7 +41,7 @@ public final class Belongings {
     /** Those to make. */
     List<CreateNetworkRequest> networks(List<SwarmService> services) {
         List<SwarmNetwork> used = services.stream().flatMap(service -> swarm.networksOf(service).stream())
-                .filter(network -> !network.isHost()).distinct().toList();
+                .filter(SwarmNetwork::isOverlay).distinct().toList();
         used.forEach(this::check);
         // Mure cuts a range into a part for each node, for which Swarm's /24 is too small. A free one also clashes with nothing.
         return used.stream().filter(network -> !mure.networks().containsKey(network.name()))
@@ -57,10 +57,7 @@ public final class Belongings {
     private void check(SwarmNetwork network) {
         String subject = "network " + network.name();
         Network ours = mure.networks().get(network.name());
-        if (!network.isOverlay()) {
-            findings.obstacle(subject + " has the driver " + network.driver()
-                    + ", which Mure lacks: take the services out of it, or name others to move");
-        } else if (ours == null) {
+        if (ours == null) {
             findings.note(subject + " gets other addresses than " + network.network().getSubnet());
         } else if (ours.getInternal() != network.network().getInternal()) {
             findings.obstacle(subject + " is in Mure already, and only one of the two is internal: mure network rm "

@@ -3,6 +3,7 @@ package dev.mure.cli.command.importing.plan;
 import dev.mure.docker.StackLabel;
 import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.docker.swarm.SwarmService;
+import dev.mure.docker.swarm.UnreadableService;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,7 +24,8 @@ final class Groups {
      */
     static List<List<SwarmService>> of(SwarmSide swarm, List<String> wanted, Findings findings) {
         for (String name : wanted) {
-            if (swarm.services().stream().noneMatch(service -> isMeant(service, name))) {
+            if (swarm.services().stream().noneMatch(service -> isMeant(service, name))
+                    && swarm.unreadable().stream().noneMatch(service -> isMeant(service, name))) {
                 findings.obstacle("the swarm has no service or stack " + name + ": " + swarm.docker("service ls"));
             }
         }
@@ -31,6 +33,10 @@ final class Groups {
                 .filter(group -> wanted.isEmpty()
                         || group.stream().anyMatch(service -> wanted.stream().anyMatch(name -> isMeant(service, name))))
                 .toList();
+    }
+
+    static boolean isMeant(UnreadableService service, String name) {
+        return service.name().equals(name) || service.stack().equals(name);
     }
 
     private static boolean isMeant(SwarmService service, String name) {

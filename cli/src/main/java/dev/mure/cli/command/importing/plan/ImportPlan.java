@@ -28,9 +28,22 @@ public final class ImportPlan {
         this.mure = mure;
         this.machines = new Machines(swarm, mure);
         this.belongings = new Belongings(swarm, mure, findings);
+        List<String> staying = new ArrayList<>();
         // What was begun does not answer, so it goes first.
         Groups.of(swarm, wanted, findings).stream().sorted(Comparator.comparing(group -> !isBegun(group)))
-                .forEach(this::plan);
+                .forEach(group -> {
+                    List<String> reasons = isBegun(group) ? List.of() : new Unmovable(swarm, machines).reasons(group);
+                    if (reasons.isEmpty()) {
+                        plan(group);
+                    }
+                    String names = group.stream().map(SwarmService::name).collect(Collectors.joining(", "));
+                    reasons.forEach(reason -> staying.add(reason + "; staying in the swarm: " + names));
+                });
+        swarm.unreadable().stream()
+                .filter(service -> wanted.isEmpty() || wanted.stream().anyMatch(name -> Groups.isMeant(service, name)))
+                .forEach(service -> staying.add(Unmovable.reason(service) + "; it stays in the swarm"));
+        // They block a run only if they were asked for by name, or if nothing else is left to move.
+        staying.forEach(wanted.isEmpty() && !steps.isEmpty() ? findings::note : findings::obstacle);
         if (!steps.isEmpty()) {
             machines.check(
                     steps.stream().flatMap(step -> step.moves().stream()).flatMap(move -> move.nodeIds().stream())

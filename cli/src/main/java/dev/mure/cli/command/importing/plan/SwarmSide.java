@@ -4,6 +4,7 @@ import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.docker.swarm.SwarmNode;
 import dev.mure.docker.swarm.SwarmService;
 import dev.mure.docker.swarm.SwarmTask;
+import dev.mure.docker.swarm.UnreadableService;
 import dev.mure.node.ShellText;
 import dev.mure.v1.CreateFileRequest;
 import dev.mure.v1.TaskSpec;
@@ -19,11 +20,12 @@ import java.util.Objects;
  * @param networks by what services call them
  * @param configs by name
  * @param secrets by name, without their content
+ * @param unreadable those that are missing in {@code services}
  */
 public record SwarmSide(String address, List<SwarmNode> nodes, List<SwarmService> services,
         Map<String, List<SwarmTask>> tasks,
         Map<String, SwarmNetwork> networks, Map<String, CreateFileRequest> configs,
-        Map<String, CreateFileRequest> secrets) {
+        Map<String, CreateFileRequest> secrets, List<UnreadableService> unreadable) {
 
     List<SwarmTask> tasksOf(SwarmService service) {
         return tasks.getOrDefault(service.id(), List.of());

@@ -63,6 +63,30 @@ class ImportPlanTest {
         assertThat(sides.plan().findings().blockers(true)).singleElement().asString().contains(line);
     }
 
+    @Test
+    void servicesThatMureCannotRunDoNotBlockTheRest() throws Exception {
+        sides.service("phone", "s1").in("overlay", "voice").unreadable();
+        sides.service("portal", "s1").in("overlay", "voice");
+        sides.service("camera", "s1").in("macvlan", "lan");
+        sides.service("odd", "s1").container("Healthcheck", "{Test: [curl]}");
+        sides.service("plain", "s1").in("bridge", "bridge");
+
+        ImportPlan plan = sides.plan();
+
+        assertThat(plan.findings().blockers(false)).isEmpty();
+        assertThat(plan.steps()).flatMap(Step::services).map(request -> request.getSpec().getName())
+                .containsExactly("db", "plain");
+        assertThat(plan.steps()).flatMap(Step::networks).isEmpty();
+        assertThat(plan.findings().notes(false)).satisfiesExactly(
+                note -> assertThat(note).contains("macvlan").endsWith("staying in the swarm: camera"),
+                note -> assertThat(note).contains("not a kind of check").endsWith("staying in the swarm: odd"),
+                note -> assertThat(note).contains("shared with phone").endsWith("staying in the swarm: portal"),
+                note -> assertThat(note).startsWith("phone: Mure cannot read its spec: "));
+        assertThat(sides.plan("db").findings().blockers(false)).isEmpty();
+        assertThat(sides.plan("db", "phone").findings().blockers(true)).singleElement().asString()
+                .startsWith("phone: Mure cannot read its spec: ");
+    }
+
     static Stream<Arguments> risks() {
         return Stream.of(
                 row("node h1 has no agent of Mure", sides -> sides.nodes.removeFirst()),

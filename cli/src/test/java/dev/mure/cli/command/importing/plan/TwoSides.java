@@ -1,5 +1,7 @@
 package dev.mure.cli.command.importing.plan;
 
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
@@ -9,6 +11,7 @@ import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.docker.swarm.SwarmNode;
 import dev.mure.docker.swarm.SwarmService;
 import dev.mure.docker.swarm.SwarmTask;
+import dev.mure.docker.swarm.UnreadableService;
 import dev.mure.v1.Arrival;
 import dev.mure.v1.CreateFileRequest;
 import dev.mure.v1.ImportView;
@@ -35,6 +38,7 @@ final class TwoSides {
     final List<Node.Builder> nodes = new ArrayList<>();
     final Map<String, Network> ownNetworks = new HashMap<>();
     final Map<String, ByteString> ownConfigs = new HashMap<>();
+    private final List<UnreadableService> unreadable = new ArrayList<>();
     private final Map<String, JsonObject> services = new HashMap<>();
     private final Map<String, List<SwarmTask>> tasks = new HashMap<>();
     private final Map<String, ImportView> imports = new HashMap<>();
@@ -117,6 +121,15 @@ final class TwoSides {
         return this;
     }
 
+    /** Gives the service a port that Mure cannot read. */
+    TwoSides unreadable() throws InvalidFieldException {
+        Fields json = new Fields(set("Spec.EndpointSpec.Ports", "[{Protocol: sctp, TargetPort: 1}]").json());
+        unreadable.add(UnreadableService.of(json,
+                catchThrowableOfType(InvalidFieldException.class, () -> new SwarmService(json))));
+        services.remove(name);
+        return this;
+    }
+
     JsonObject json() {
         return Objects.requireNonNull(services.get(name));
     }
@@ -135,7 +148,7 @@ final class TwoSides {
 
     SwarmSide swarm() {
         return new SwarmSide("unix:///e.sock", swarmNodes, services.values().stream().map(TwoSides::read).toList(),
-                tasks, networks, files, files);
+                tasks, networks, files, files, unreadable);
     }
 
     MureSide mure() {

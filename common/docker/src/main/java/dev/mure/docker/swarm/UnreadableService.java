@@ -1,0 +1,36 @@
+package dev.mure.docker.swarm;
+
+import dev.mure.docker.Fields;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.StackLabel;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A service of the swarm whose spec Mure cannot express, for example because it publishes an SCTP port.
+ *
+ * @param stack empty if it is in none
+ * @param networks their ids
+ */
+public record UnreadableService(String name, String stack, List<String> networks, String reason) {
+
+    /**
+     * Reads the little that an import needs to leave the service behind.
+     *
+     * @throws InvalidFieldException the cause, if the service is parked: it must not be forgotten halfway
+     */
+    public static UnreadableService of(Fields service, InvalidFieldException cause) throws InvalidFieldException {
+        Fields spec = service.object("Spec");
+        if (spec.object("Labels").has(SwarmService.LABEL)) {
+            throw cause;
+        }
+        List<String> networks = new ArrayList<>();
+        for (Fields holder : List.of(spec.object("TaskTemplate"), spec)) {
+            for (Fields network : holder.objects("Networks")) {
+                networks.add(network.text("Target"));
+            }
+        }
+        return new UnreadableService(spec.text("Name"), spec.object("Labels").text(StackLabel.KEY),
+                List.copyOf(networks), String.valueOf(cause.getMessage()));
+    }
+}

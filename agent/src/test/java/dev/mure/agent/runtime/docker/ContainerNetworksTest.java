@@ -95,6 +95,18 @@ class ContainerNetworksTest {
         runtime.remove(container);
     }
 
+    @Test
+    void aTaskCanHaveNoNetwork() throws Exception {
+        ContainerRef container = runtime.prepare(scope, request("none", Attachments.NONE)).container();
+
+        assertThat(runtime.start(container).state()).isInstanceOf(ContainerState.Running.class);
+
+        try (EngineConnection engine = new EngineConnection(DOCKER.engine().address())) {
+            assertThat(addresses(engine, container)).isEqualTo(Map.of("none", ""));
+        }
+        runtime.remove(container);
+    }
+
     private static String makeNetwork(EngineConnection engine, String subnet) throws Exception {
         return makeNetwork(engine, "mure-test-" + UUID.randomUUID(), subnet);
     }

@@ -10,7 +10,7 @@ import java.util.List;
 /** Placement constraints with their changes. */
 final class ConstraintList implements ListFlags.Rule<String> {
     private static final List<String> KEYS =
-            List.of("node.id", "node.hostname", "node.role", "node.platform.os", "node.platform.arch");
+            List.of("node.id", "node.hostname", "node.ip", "node.role", "node.platform.os", "node.platform.arch");
     private static final String LABEL = "node.labels.";
     private static final String EXPECTED =
             "KEY==VALUE or KEY!=VALUE with the key node.labels.LABEL, " + String.join(", ", KEYS);

@@ -3,6 +3,7 @@ package dev.mure.cli.command.service;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.Environment;
+import dev.mure.spec.GenericResourceKind;
 import dev.mure.v1.DiscreteResource;
 import dev.mure.v1.GenericResource;
 import java.util.ArrayList;
@@ -46,6 +47,6 @@ final class GenericResources implements ListFlags.Rule<GenericResource> {
     }
 
     private static String kind(GenericResource resource) {
-        return resource.getDiscreteResourceSpec().getKind();
+        return GenericResourceKind.of(resource);
     }
 }

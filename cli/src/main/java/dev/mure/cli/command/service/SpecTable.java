@@ -103,7 +103,7 @@ final class SpecTable {
                     FileRule.CONFIGS),
             new ListFlags<>("", "--constraint", "KEY==VALUE", "KEY==VALUE", "a condition on the nodes that run it",
                     "KEY!=VALUE means all others. Keys: node.labels.LABEL, node.hostname, node.id, node.role,"
-                            + " node.platform.os, node.platform.arch.",
+                            + " node.ip, node.platform.os, node.platform.arch.",
                     "task.placement.constraints", new ConstraintList()),
             new ListFlags<>("", "--placement-pref", "PREFERENCE", "PREFERENCE", "what it is spread over evenly",
                     "For example spread=node.labels.zone.", "task.placement.preferences", new PreferenceList()),
@@ -134,7 +134,7 @@ final class SpecTable {
                     PublishedPorts.IN_SPEC, new PublishedPorts()),
             new ListFlags<>("", "--network", "NETWORK", "NETWORK", "a network that its tasks are in",
                     "Its name, or name=NETWORK,alias=NAME for a further name of the service there; host is that of their"
-                            + " node.",
+                            + " node, none is no network at all.",
                     "task.networks", new NetworkRule()));
 
     private SpecTable() {}

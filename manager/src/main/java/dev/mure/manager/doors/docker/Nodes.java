@@ -5,6 +5,7 @@ import dev.mure.docker.Fields;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.NodeDocument;
 import dev.mure.node.template.Document;
+import dev.mure.spec.NodeIp;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ListNodesRequest;
@@ -89,9 +90,7 @@ final class Nodes {
 
     /** That of its machine; empty of one that nobody connects to. */
     static String address(Node node) {
-        String door =
-                node.hasManager() ? node.getManager().getGrpcAddress() : node.getDescription().getTrafficAddress();
-        return door.substring(0, Math.max(0, door.lastIndexOf(':')));
+        return NodeIp.of(node);
     }
 
     private static NodeView find(DockerRequest request) throws DockerFault {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.docker.StackLabel;
+import dev.mure.features.NewFields;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.object.CreateNetwork;
@@ -14,6 +15,7 @@ import dev.mure.manager.doors.control.service.LookedUpImage;
 import dev.mure.manager.doors.control.service.RemoveService;
 import dev.mure.manager.doors.control.service.RollbackService;
 import dev.mure.manager.doors.control.service.UpdateService;
+import dev.mure.manager.planning.AgentAbility;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
@@ -25,6 +27,7 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.NodeDescription;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
@@ -89,6 +92,20 @@ class ServiceNetworksTest {
 
     private void refused(Decision<?> decision, String why) {
         assertThatExceptionOfType(Refusal.class).isThrownBy(() -> decide(decision)).withMessage(why);
+    }
+
+    @Test
+    void builtInNetworksNeedNoObjectButANewAgent() throws Exception {
+        create(spec("batch", "none"));
+        create(spec("plain", "bridge", "shop"));
+
+        assertThat(networks("batch")).map(NetworkAttachment::getTarget).containsExactly("none");
+        assertThat(networks("plain")).map(NetworkAttachment::getTarget).containsExactly("bridge", "id-of-shop");
+        NewFields wanted = AgentAbility.wanted(spec("batch", "none").getTask());
+        NodeDescription.Builder agent = NodeDescription.newBuilder();
+        assertThat(AgentAbility.obstacle(agent.setFeatureLevel(9).build(), wanted)).isPresent();
+        assertThat(AgentAbility.obstacle(agent.setFeatureLevel(10).build(), wanted)).isEmpty();
+        assertThat(AgentAbility.obstacle(agent.addUnsupported("networks.target=none").build(), wanted)).isPresent();
     }
 
     @Test

@@ -202,7 +202,8 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
 
     static Optional<NetworkParts> parts(MeshNetwork network) {
         NetworkLayout layout = network.getNetwork().getLayout();
-        return NetworkParts.of(network.getNetwork().getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix());
+        return NetworkParts.of(network.getNetwork().getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix())
+                .filter(parts -> parts.range().prefix() <= NetworkParts.LONGEST_PREFIX);
     }
 
     static String device(String networkId) {

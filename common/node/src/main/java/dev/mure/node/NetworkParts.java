@@ -29,13 +29,12 @@ public record NetworkParts(AddressRange range, int virtualIpPrefix, int nodePref
     }
 
     /**
-     * Returns the parts of a stored network; empty if it has no usable range.
+     * Returns the parts of a stored network; empty if it has no range.
      *
      * @param nodePrefix 0 if it has no stored layout
      */
     public static Optional<NetworkParts> of(String subnet, int virtualIpPrefix, int nodePrefix) {
         return AddressRange.parse(subnet)
-                .filter(range -> range.prefix() <= LONGEST_PREFIX)
                 .map(range -> nodePrefix == 0
                         ? new NetworkParts(range)
                         : new NetworkParts(range, virtualIpPrefix, nodePrefix));

@@ -19,7 +19,7 @@ public final class NetworkLayouts {
 
     private NetworkLayouts() {}
 
-    /** Empty if the network has no usable range. */
+    /** Empty if the network has no range. */
     public static Optional<NetworkParts> parts(Network network) {
         NetworkLayout layout = network.getLayout();
         return NetworkParts.of(network.getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix());

@@ -13,17 +13,26 @@ import java.util.Optional;
  *            `sha256:…` as the registry names its image, if the runtime knows
  * @param ports
  *            what is reachable from outside; empty unless it runs
+ * @param imageVolumes
+ *            the paths of its image's VOLUME instructions, as far as the runtime has looked
  */
 public record HeldContainer(ContainerRef container, ContainerState state, Health health, Optional<String> imageDigest,
-        List<PortConfig> ports) {
+        List<PortConfig> ports, List<String> imageVolumes) {
 
     public HeldContainer {
         ports = List.copyOf(ports);
+        imageVolumes = List.copyOf(imageVolumes);
+    }
+
+    /** One whose image declares no volumes. */
+    public HeldContainer(ContainerRef container, ContainerState state, Health health, Optional<String> imageDigest,
+            List<PortConfig> ports) {
+        this(container, state, health, imageDigest, ports, List.of());
     }
 
     /** The same with news of its health. */
     public HeldContainer withHealth(Health now) {
-        return new HeldContainer(container, state, now, imageDigest, ports);
+        return new HeldContainer(container, state, now, imageDigest, ports, imageVolumes);
     }
 
     /** One without a health check, a digest and ports. */

@@ -83,9 +83,11 @@ final class TaskReports {
     void completeFailure() throws InterruptedException {
         if (incomplete.isPresent()) {
             Failure failure = incomplete.get();
-            statuses.report(taskId,
-                    failure.status.toBuilder().addAllLastOutput(lastOutput(failure.container)).build(),
-                    Urgency.AT_ONCE);
+            TaskStatus.Builder status = failure.status.toBuilder().addAllLastOutput(lastOutput(failure.container));
+            if (ExecFormatError.isIn(status.getLastOutputList())) {
+                status.setError(cut(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
+            }
+            statuses.report(taskId, status.build(), Urgency.AT_ONCE);
             incomplete = Optional.empty();
         }
     }
@@ -112,6 +114,7 @@ final class TaskReports {
     private static ContainerStatus describe(HeldContainer held, ContainerState state) {
         ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(held.container().id());
         held.imageDigest().ifPresent(status::setImageDigest);
+        status.addAllImageVolumes(held.imageVolumes());
         switch (state) {
             case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(held.ports());
             case ContainerState.Exited(int code, _) -> status.setStarted(true).setExitCode(code);

@@ -265,6 +265,16 @@ class HeldTasksTest extends SupervisedTasks {
     }
 
     @Test
+    void anExecFormatErrorBecomesPartOfTheError() throws Exception {
+        table.adopt("cluster");
+        runtime.output("a", List.of("exec /bin/app: exec format error"));
+        run("a");
+        runtime.end("a", new ContainerState.Exited(255, ""));
+        awaitState("a", TaskState.TASK_STATE_FAILED);
+        assertThat(last("a").getError()).startsWith("task: non-zero exit (255): exec format error: the node is linux/");
+    }
+
+    @Test
     void imageAndPortsAreReported() throws Exception {
         table.adopt("cluster");
         PortConfig port = PortConfig.newBuilder().setTargetPort(80).setPublishedPort(32_768).build();

@@ -3,6 +3,7 @@ package dev.mure.manager.planning;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.Constraints;
+import dev.mure.spec.Platforms;
 import dev.mure.v1.Node;
 import dev.mure.v1.Placement;
 import dev.mure.v1.Revision;
@@ -115,6 +116,11 @@ public final class CurrentSpec {
                         && equal(anywhere(revision.getTask()), anywhere(task)));
     }
 
+    /** Whether going from one spec to the other replaces every task, wherever it runs. */
+    public static boolean replacesAllTasks(TaskSpec before, TaskSpec after) {
+        return !equal(anywhere(before), anywhere(after));
+    }
+
     /** One image has several names. */
     private static boolean equal(TaskSpec some, TaskSpec other) {
         return some.equals(other) || (ImageName.same(some.getContainer().getImage(), other.getContainer().getImage())
@@ -141,6 +147,7 @@ public final class CurrentSpec {
 
     private boolean meetsPlacement(String nodeId) {
         Optional<Node> node = state.node(nodeId);
-        return spec.isPresent() && node.isPresent() && Constraints.met(spec.get().getPlacement(), node.get());
+        return spec.isPresent() && node.isPresent() && Constraints.met(spec.get().getPlacement(), node.get())
+                && Platforms.of(current.orElseThrow()).metBy(node.get());
     }
 }

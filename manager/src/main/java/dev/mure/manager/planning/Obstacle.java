@@ -9,6 +9,8 @@ public enum Obstacle {
     RESOURCES,
     /** It does not meet the constraints. */
     CONSTRAINTS,
+    /** It can't run the image's platform, or the one that the spec asks for. */
+    PLATFORM,
     /** Its agent does not know something that the task asks for. */
     OLDER_AGENT,
     /** Its agent knows it, and has no means to do it. */
@@ -33,6 +35,7 @@ public enum Obstacle {
             case NOT_AVAILABLE -> nodes + " not available for new tasks";
             case RESOURCES -> "insufficient resources on " + nodes;
             case CONSTRAINTS -> "scheduling constraints not satisfied on " + nodes;
+            case PLATFORM -> "unsupported platform on " + nodes;
             case OLDER_AGENT -> nodes + (count == 1 ? " runs" : " run") + " an older agent";
             case UNSUPPORTED -> "not supported by the runtime of " + nodes;
             case NETWORK -> nodes + (count == 1 ? " takes" : " take") + " no part in its networks";

@@ -145,7 +145,7 @@ public final class DockerRuntime implements ContainerRuntime {
         this.engine = new EngineConnection(address);
         this.logins = logins;
         this.digests = new ImageDigests(engine);
-        this.inspector = new ImageInspector(engine, digests);
+        this.inspector = new ImageInspector(engine, digests, pulled);
         this.containers = new EngineContainers(engine, logins, pulled, digests, files, patience);
         this.events = new ContainerEvents(engine);
         this.health = new HealthWatch(engine, events,

@@ -9,6 +9,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.Health;
 import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.docker.images.ImageJson;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.PortConfig;
 import java.net.InetAddress;
@@ -40,7 +41,8 @@ import java.util.stream.Stream;
  *            whether a program without a health check has still to begin with its work
  */
 record Inspection(ContainerState state, CheckedHealth checked, List<PortConfig> ports, List<PortConfig> ownPorts,
-        ImageName image, Optional<Instant> finishedAt, Optional<String> address, boolean begins) {
+        ImageName image, List<String> imageVolumes, Optional<Instant> finishedAt, Optional<String> address,
+        boolean begins) {
 
     private static final int KILLED = 128 + 9;
     static final String ITSELF = "127.0.0.1";
@@ -61,6 +63,8 @@ record Inspection(ContainerState state, CheckedHealth checked, List<PortConfig> 
                         ? ports(answer, binding -> rootless && isAtLoopback(binding))
                         : List.of(),
                 ImageName.parse(Objects.requireNonNullElse(answer.getConfig().getImage(), "")),
+                ImageJson.volumes(Objects.requireNonNullElse(answer.getConfig().getVolumes(), Map.<String, Object>of())
+                        .keySet()),
                 state instanceof ContainerState.Exited
                         ? Optional.ofNullable(answer.getState().getFinishedAt()).map(Instant::parse)
                         : Optional.empty(),
@@ -70,11 +74,11 @@ record Inspection(ContainerState state, CheckedHealth checked, List<PortConfig> 
     /** The same container, which ended with the engine. */
     Inspection endedWithEngine() {
         return new Inspection(new ContainerState.Lost("ended when the container engine was restarted"), checked, ports,
-                ownPorts, image, finishedAt, address, false);
+                ownPorts, image, imageVolumes, finishedAt, address, false);
     }
 
     HeldContainer held(ContainerRef container) {
-        return new HeldContainer(container, state, health(), image.digest(), ports);
+        return new HeldContainer(container, state, health(), image.digest(), ports, imageVolumes);
     }
 
     /** As far as it is certain: what runs is to be stopped only for its own fault. */

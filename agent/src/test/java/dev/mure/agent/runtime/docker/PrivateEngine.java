@@ -106,6 +106,19 @@ final class PrivateEngine {
         String _ = docker("import", "-c", "LABEL label=" + label, folder.resolve("image.tar").toString(), name);
     }
 
+    /** Gives a name to a new image that declares a volume and claims to be for that architecture. */
+    void loadImage(String name, String architecture, String volume) throws IOException, InterruptedException {
+        String layer = run(List.of("sha256sum", folder.resolve("image.tar").toString())).substring(0, 64);
+        Files.writeString(folder.resolve("config.json"), """
+                {"architecture":"%s","os":"linux","config":{"Volumes":{"%s":{}}},
+                 "rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}""".formatted(architecture, volume, layer));
+        Files.writeString(folder.resolve("manifest.json"), """
+                [{"Config":"config.json","RepoTags":["%s"],"Layers":["image.tar"]}]""".formatted(name));
+        String archive = folder.resolve("saved.tar").toString();
+        run(List.of("tar", "-C", folder.toString(), "-cf", archive, "manifest.json", "config.json", "image.tar"));
+        String _ = docker("load", "-i", archive);
+    }
+
     /** Has what runs the containers answer nobody, until it is told to go on. */
     void hang() throws IOException, InterruptedException {
         run(List.of("kill", "-STOP", Long.toString(containerd())));

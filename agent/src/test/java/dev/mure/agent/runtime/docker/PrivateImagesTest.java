@@ -10,11 +10,19 @@ import dev.mure.agent.runtime.HeldContainer;
 import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.images.Emulators;
+import dev.mure.agent.runtime.docker.images.ImagePuller;
 import dev.mure.agent.runtime.docker.images.PulledImages;
+import dev.mure.agent.runtime.docker.images.RegistryAccess;
+import dev.mure.node.Architecture;
+import dev.mure.node.Platform;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ImageDetails;
+import dev.mure.v1.ImagePlatform;
 import dev.mure.v1.TaskSpec;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -38,6 +46,7 @@ class PrivateImagesTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final StoredLogin LOGIN = new StoredLogin(PasswordRegistry.USER, PasswordRegistry.PASSWORD, "");
+    private static final String OWN = Architecture.normalize(Platform.architecture());
     private static final StoredLogin WRONG = new StoredLogin(PasswordRegistry.USER, "wrong", "");
 
     @TempDir
@@ -211,6 +220,78 @@ class PrivateImagesTest {
         push("theirs");
         engine.importImage(repository + ":1", "ours");
         assertThat(lookUp(Optional.of(LOGIN))).isEmpty();
+    }
+
+    @Test
+    void describesAnImageThatOnlyTheRegistryHasWithoutPullingIt() throws Exception {
+        pushFor("arm64", "1");
+        assertThat(describePushed()).isEqualTo(details("/arm64", "arm64"));
+        assertThat(engine.docker("images", "-q", repository)).isEmpty();
+    }
+
+    @Test
+    void anIndexHasAllItsPlatformsEvenWhereTheEngineHasACopy() throws Exception {
+        pushIndex("s390x", OWN);
+        assertThat(describePushed().getVolumesList()).containsExactly('/' + OWN);
+        engine.docker("--config", user.toString(), "pull", repository + ":1");
+        try (DockerRuntime uncached = new DockerRuntime(engine.address())) {
+            String pinned = repository + ":1@" + lookUp(Optional.of(LOGIN)).orElseThrow();
+            assertThat(uncached.describeImage(pinned, Optional.of(LOGIN), LIMIT).orElseThrow().getPlatformsList())
+                    .extracting(ImagePlatform::getArchitecture).containsExactlyInAnyOrder("s390x", OWN);
+        }
+    }
+
+    @Test
+    void describesAnImageThatWasLoadedByHand() throws Exception {
+        assertThat(runtime.describeImage(repository + ":1", Optional.empty(), LIMIT)).isEmpty();
+        engine.loadImage(repository + ":1", "s390x", "/data");
+        assertThat(runtime.describeImage(repository + ":1", Optional.empty(), LIMIT))
+                .contains(details("/data", "s390x"));
+        HeldContainer container = prepare(runtime, Optional.empty(), Optional.empty());
+        assertThat(runtime.describeImageOf(container.container(), LIMIT)).contains(details("/data", "s390x"));
+    }
+
+    @Test
+    void aNodeWithAnEmulatorPullsTheForeignImageOfAnIndex(@TempDir Path binfmt) throws Exception {
+        pushIndex("s390x");
+        RegistryAccess access =
+                new RegistryAccess(ImageName.parse(repository + ":1"), Optional.of(LOGIN), true, "");
+        try (EngineConnection connection = new EngineConnection(engine.address())) {
+            ImagePuller puller = new ImagePuller(connection, LIMIT, new Emulators(binfmt));
+            assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> puller.pull(access, _ -> {}))
+                    .withMessageContaining("no matching manifest");
+            Files.writeString(binfmt.resolve("status"), "enabled\n");
+            Files.writeString(binfmt.resolve("qemu-s390x"),
+                    "enabled\nflags: F\noffset 0\nmagic 7f454c4602020100000000000000000000020016\n");
+            puller.pull(access, _ -> {});
+        }
+        assertThat(engine.docker("inspect", "-f", "{{.Architecture}}", repository + ":1")).startsWith("s390x");
+    }
+
+    /** The image declares a volume that is named after its architecture. */
+    private void pushFor(String architecture, String tag) throws Exception {
+        engine.loadImage(repository + ':' + tag, architecture, '/' + architecture);
+        engine.docker("--config", user.toString(), "push", repository + ':' + tag);
+        engine.docker("rmi", repository + ':' + tag);
+    }
+
+    private void pushIndex(String... architectures) throws Exception {
+        for (String architecture : architectures) {
+            pushFor(architecture, architecture);
+            engine.docker("--config", user.toString(), "manifest", "create", "--insecure", "--amend",
+                    repository + ":1", repository + ':' + architecture);
+        }
+        engine.docker("--config", user.toString(), "manifest", "push", "--insecure", repository + ":1");
+    }
+
+    private ImageDetails describePushed() throws Exception {
+        return runtime.describeImage(repository + ":1@" + lookUp(Optional.of(LOGIN)).orElseThrow(),
+                Optional.of(LOGIN), LIMIT).orElseThrow();
+    }
+
+    private static ImageDetails details(String volume, String architecture) {
+        return ImageDetails.newBuilder().addVolumes(volume)
+                .addPlatforms(ImagePlatform.newBuilder().setOs("linux").setArchitecture(architecture)).build();
     }
 
     private Optional<String> lookUp(Optional<StoredLogin> login) throws Exception {

@@ -22,7 +22,7 @@ public final class ImageFlags {
     public static FlagSpecs declare(FlagSpecs specs) {
         return specs
                 .flag(WITH_LOGIN, "Give the nodes your login for the image's registry, as 'docker login' keeps it.")
-                .flag(UNRESOLVED, "Don't look up in the registry which image exactly the tag means now.");
+                .flag(UNRESOLVED, "Don't look up which image exactly the tag means now, nor check its platform.");
     }
 
     /** Of a service that gets its image by this command. */

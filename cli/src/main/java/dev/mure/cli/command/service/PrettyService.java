@@ -93,6 +93,10 @@ final class PrettyService {
         }
         appendPorts(text, PortEntry.of(spec));
         appendHealth(text, spec.getTask().getContainer().getHealth());
+        if (service.getWarningsCount() > 0) {
+            text.append("\nWarnings:");
+            service.getWarningsList().forEach(warning -> text.append("\n ").append(warning));
+        }
         return text.append("\n\n").toString();
     }
 

@@ -164,6 +164,10 @@ final class SpecFlags {
         String image = flags.value("--image");
         if (image != null) {
             container.setImage(image);
+            if (task.getPlacement().getPlatformsCount() > 0) {
+                // Docker's client has put the platforms of the previous image there.
+                task.getPlacementBuilder().clearPlatforms();
+            }
         }
         String arguments = flags.value("--args");
         if (arguments != null) {

@@ -34,8 +34,8 @@ final class FailureWords {
             new Rule("bind source path does not exist|invalid mount|error while mounting volume|failed to mount",
                     Trouble.MOUNT_REFUSED),
             new Rule("port is already allocated|address already in use", Trouble.PORT_TAKEN_BY_OTHERS),
-            new Rule(
-                    "exec: \".*\": |executable file not found|exec format error|exec user process|no command specified",
+            new Rule("exec format error", Trouble.EXEC_FORMAT_ERROR),
+            new Rule("exec: \".*\": |executable file not found|exec user process|no command specified",
                     Trouble.COMMAND_MISSING),
             new Rule("^no such image", Trouble.IMAGE_MISSING));
 

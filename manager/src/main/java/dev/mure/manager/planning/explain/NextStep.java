@@ -124,6 +124,7 @@ final class NextStep {
                 case CONSTRAINT_NOT_MET -> label(service,
                         state.currentRevision(service).map(Revision::getTask).orElseGet(TaskSpec::getDefaultInstance),
                         inUse(ClusterRoom.candidates(state)));
+                case PLATFORM_NOT_MET -> otherPlatform(service);
                 default -> takeIntoUse(List.copyOf(state.nodes()));
             };
             case Cause.Remains(Service _, List<Task> tasks) -> tasks.stream()
@@ -184,6 +185,7 @@ final class NextStep {
                             inUse(refusing.stream().map(RefusingNode::node).toList()));
             case OLDER_AGENT -> new Step("install this version of Mure on " + nameOf(refusing, Obstacle.OLDER_AGENT)
                     + " and restart its agent", "systemctl restart mure-agent");
+            case PLATFORM_NOT_MET -> otherPlatform(service);
             case NOT_SUPPORTED -> unsupported(service, refusing);
             case NO_NETWORKS -> networks(refusing);
             case NO_ADDRESS -> new Step("make a larger network and move the service there",
@@ -203,6 +205,11 @@ final class NextStep {
             case VOLUME_BEING_REMOVED -> new Step("wait until the volume is removed", "mure volume ls");
             default -> new Step("add a node", ADD_NODE);
         };
+    }
+
+    private static Step otherPlatform(Service service) {
+        return new Step("add a node of that platform, or update to an image that is built for the nodes",
+                "mure service update --image IMAGE " + service.getName()).by(Action.Kind.UPDATE_IMAGE, service);
     }
 
     /** Asking for a little less is a way only where most of it is there. */

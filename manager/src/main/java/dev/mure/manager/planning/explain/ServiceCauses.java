@@ -8,8 +8,10 @@ import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Constraints;
+import dev.mure.spec.Platforms;
 import dev.mure.v1.Node;
 import dev.mure.v1.PauseCause;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
@@ -43,11 +45,14 @@ final class ServiceCauses {
 
     private Trouble whyNowhere(Service service) {
         List<Node> nodes = ClusterRoom.candidates(state);
-        boolean met = state.currentRevision(service)
-                .filter(revision -> nodes.stream()
-                        .anyMatch(node -> Constraints.met(revision.getTask().getPlacement(), node)))
-                .isPresent();
-        return nodes.isEmpty() ? Trouble.NO_NODES : met ? Trouble.NODES_NOT_IN_USE : Trouble.CONSTRAINT_NOT_MET;
+        Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
+        List<Node> met = nodes.stream().filter(Constraints.of(revision.getTask().getPlacement())::metBy).toList();
+        if (met.isEmpty()) {
+            return nodes.isEmpty() ? Trouble.NO_NODES : Trouble.CONSTRAINT_NOT_MET;
+        }
+        return met.stream().anyMatch(Platforms.of(revision)::metBy)
+                ? Trouble.NODES_NOT_IN_USE
+                : Trouble.PLATFORM_NOT_MET;
     }
 
     private Optional<Cause> remains(Service service) {

@@ -36,6 +36,7 @@ final class SlotCauses {
     private static final int LOOP = 2;
     /** What nodes lack for good, in the order in which it is told: constraints are met there. */
     private static final Map<Obstacle, Trouble> LASTING = new EnumMap<>(Map.of(
+            Obstacle.PLATFORM, Trouble.PLATFORM_NOT_MET,
             Obstacle.OLDER_AGENT, Trouble.OLDER_AGENT,
             Obstacle.UNSUPPORTED, Trouble.NOT_SUPPORTED,
             Obstacle.NETWORK, Trouble.NO_NETWORKS,

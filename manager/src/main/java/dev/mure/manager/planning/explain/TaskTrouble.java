@@ -13,6 +13,7 @@ import dev.mure.manager.planning.traffic.KnownPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Constraints;
+import dev.mure.spec.Platforms;
 import dev.mure.spec.TimeText;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Node;
@@ -90,9 +91,14 @@ public final class TaskTrouble {
         if (!unmet.isEmpty()) {
             return "no node meets the constraint " + String.join(", nor ", unmet);
         }
-        return nodes.stream().noneMatch(node -> meets(node, constraints))
-                ? "no node meets all of the constraints " + String.join(", ", constraints)
-                : "no node that could have it takes new tasks";
+        List<Node> met = nodes.stream().filter(node -> meets(node, constraints)).toList();
+        if (met.isEmpty()) {
+            return "no node meets all of the constraints " + String.join(", ", constraints);
+        }
+        Platforms platforms = state.currentRevision(service).map(Platforms::of).orElse(Platforms.ANY);
+        return met.stream().anyMatch(platforms::metBy)
+                ? "no node that could have it takes new tasks"
+                : platforms.unmetBy(met.getFirst()).orElseThrow() + ", the nodes are " + Platforms.ofNodes(met);
     }
 
     private static boolean meets(Node node, List<String> constraints) {

@@ -196,7 +196,8 @@ final class Wording {
             case VOLUME -> "a volume of that name is being removed there";
             case DATA_IN_USE -> "a task of a removed service is still stopping on its data there";
             case MAX_REPLICAS -> "it has as many tasks of the service as it may have";
-            case CONSTRAINTS, UNSUPPORTED, HOST_PORT, NETWORK, ADDRESS -> String.join("; ", refusing.reasons());
+            case CONSTRAINTS, PLATFORM, UNSUPPORTED, HOST_PORT, NETWORK, ADDRESS ->
+                    String.join("; ", refusing.reasons());
         };
         boolean constrained = refusing.obstacle() != Obstacle.CONSTRAINTS
                 && refusing.lasting().filter(Obstacle.CONSTRAINTS::equals).isPresent();

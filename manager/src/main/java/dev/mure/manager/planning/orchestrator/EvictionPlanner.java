@@ -238,8 +238,7 @@ final class EvictionPlanner implements Planner {
         private boolean isRoomBeside(Task old) {
             return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
                     || state.revision(service.getId(), revisionFor(old))
-                            .map(Revision::getTask)
-                            .filter(spec -> ClusterRoom.missingBeside(state, service, spec, old).isEmpty())
+                            .filter(revision -> ClusterRoom.missingBeside(state, service, revision, old).isEmpty())
                             .isPresent();
         }
 

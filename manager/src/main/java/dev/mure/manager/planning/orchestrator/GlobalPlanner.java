@@ -14,9 +14,9 @@ import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Constraints;
+import dev.mure.spec.Platforms;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
-import dev.mure.v1.Placement;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -64,21 +64,18 @@ public final class GlobalPlanner implements Planner {
     }
 
     private void reconcile(ClusterState state, Service service, Plan.Draft plan) {
-        Placement placement = state.currentRevision(service)
-                .map(Revision::getTask)
-                .map(spec -> spec.getPlacement())
-                .orElseGet(Placement::getDefaultInstance);
+        Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
         Map<String, Slot> byNode = new TreeMap<>();
         List<Slot> slots = Slot.existingOf(state, service.getId());
         slots.forEach(slot -> byNode.putIfAbsent(slot.tasks().getLast().getOnlyNodeId(), slot));
         List<Slot> surplus = slots.stream().filter(slot -> {
             String nodeId = slot.tasks().getLast().getOnlyNodeId();
             return !slot.equals(byNode.get(nodeId))
-                    || (state.node(nodeId).filter(node -> mayKeep(placement, node)).isEmpty()
+                    || (state.node(nodeId).filter(node -> mayKeep(revision, node)).isEmpty()
                             && !staysForJob(state, service, slot));
         }).toList();
         List<Node> without = state.nodes().stream()
-                .filter(node -> !byNode.containsKey(node.getId()) && mayGet(placement, node))
+                .filter(node -> !byNode.containsKey(node.getId()) && mayGet(revision, node))
                 .toList();
         surplus.stream().limit(mostAtOnce).forEach(plan::remove);
         fill(state, service, without.stream().limit(mostAtOnce).toList(), plan);
@@ -130,16 +127,20 @@ public final class GlobalPlanner implements Planner {
 
     /** Whether it gets a slot anywhere. */
     public static boolean hasNodes(ClusterState state, Service service) {
-        return state.currentRevision(service).map(revision -> revision.getTask().getPlacement())
-                .filter(placement -> state.nodes().stream().anyMatch(node -> mayGet(placement, node))).isPresent();
+        return state.currentRevision(service)
+                .filter(revision -> state.nodes().stream().anyMatch(node -> mayGet(revision, node))).isPresent();
     }
 
-    private static boolean mayKeep(Placement placement, Node node) {
-        return node.getAvailability() != Node.Availability.DRAIN && Constraints.met(placement, node);
+    private static boolean mayKeep(Revision revision, Node node) {
+        return node.getAvailability() != Node.Availability.DRAIN && suits(revision, node);
     }
 
-    private static boolean mayGet(Placement placement, Node node) {
+    private static boolean mayGet(Revision revision, Node node) {
         return node.getState() == NodeState.NODE_STATE_READY && node.hasDescription()
-                && node.getAvailability() == Node.Availability.ACTIVE && Constraints.met(placement, node);
+                && node.getAvailability() == Node.Availability.ACTIVE && suits(revision, node);
+    }
+
+    private static boolean suits(Revision revision, Node node) {
+        return Constraints.met(revision.getTask().getPlacement(), node) && Platforms.of(revision).metBy(node);
     }
 }

@@ -44,6 +44,9 @@ public final class RevisionPlanner implements Planner {
             if (current.get().getImageDigest().isEmpty()) {
                 digest(news, current.get()).ifPresent(next::setImageDigest);
             }
+            if (current.get().getImageDetails().getVolumesCount() == 0) {
+                volumes(news, current.get()).ifPresent(paths -> next.getImageDetailsBuilder().addAllVolumes(paths));
+            }
             if (!current.get().getStable() && atRest(state, service)) {
                 noteIfStable(state, service, news, next, nowMillis, plan);
             }
@@ -61,6 +64,16 @@ public final class RevisionPlanner implements Planner {
                 .filter(task -> task.getRevision() == revision.getNumber())
                 .map(task -> task.getStatus().getContainer().getImageDigest())
                 .filter(digest -> !digest.isEmpty())
+                .findFirst();
+    }
+
+    /** For an image that nobody could describe before its first task. */
+    private static Optional<List<String>> volumes(List<Slot> slots, Revision revision) {
+        return slots.stream()
+                .flatMap(slot -> slot.tasks().stream())
+                .filter(task -> task.getRevision() == revision.getNumber())
+                .<List<String>>map(task -> task.getStatus().getContainer().getImageVolumesList())
+                .filter(paths -> !paths.isEmpty())
                 .findFirst();
     }
 

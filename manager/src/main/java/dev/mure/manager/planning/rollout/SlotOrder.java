@@ -50,6 +50,6 @@ final class SlotOrder {
         }
         return revision.isEmpty() || move.serving().isEmpty()
                 ? Optional.empty()
-                : ClusterRoom.missingBeside(state, service, revision.get().getTask(), move.serving().getFirst());
+                : ClusterRoom.missingBeside(state, service, revision.get(), move.serving().getFirst());
     }
 }

@@ -1,15 +1,14 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.Obstacle;
-
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.Demand;
 import dev.mure.manager.state.store.SharedSlot;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Node;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
-import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.Optional;
 
@@ -24,14 +23,14 @@ public final class ClusterRoom {
     }
 
     /**
-     * Why a task with that spec can't run beside an old one that goes on running, anywhere in the cluster; empty if it can. If the
+     * Why a task of that revision can't run beside an old one that goes on running, anywhere in the cluster; empty if it can. If the
      * new task is placed already, only its node counts, and its room is its own.
      *
      * @param old the task that keeps its place, ports and reservations meanwhile
      */
-    public static Optional<String> missingBeside(ClusterState state, Service service, TaskSpec spec, Task old) {
+    public static Optional<String> missingBeside(ClusterState state, Service service, Revision revision, Task old) {
         Optional<Task> successor = placedAfter(state, old);
-        Needs wanted = Needs.of(state, Optional.of(service), spec,
+        Needs wanted = Needs.of(state, Optional.of(service), revision,
                 successor.map(Task::getNodeId).orElse(old.getOnlyNodeId()), old.getNodeId());
         Needs needs = successor.isPresent() ? wanted.withoutNetworks() : wanted;
         Obstacles obstacles = new Obstacles();

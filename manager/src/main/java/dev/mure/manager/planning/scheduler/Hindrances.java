@@ -6,6 +6,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.Demand;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.Platforms;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -51,6 +52,8 @@ final class Hindrances {
                     .toList();
             case RESOURCES -> shortages.stream().map(Shortage::need).toList();
             case CONSTRAINTS -> needs.constraints().unmetBy(node).map(text -> "not met: " + text).stream().toList();
+            case PLATFORM -> needs.platforms().unmetBy(node)
+                    .map(text -> text + ", the node is " + Platforms.ofNodes(List.of(node))).stream().toList();
             case UNSUPPORTED -> node.getDescription()
                     .getUnsupportedList()
                     .stream()

@@ -6,6 +6,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.Demand;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Constraints;
+import dev.mure.spec.Platforms;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
@@ -24,32 +25,32 @@ import java.util.Optional;
  * @param networks in which it has to have an address for it
  * @param homeNodeId where the task that it replaces still has addresses; empty if nowhere
  */
-public record Needs(Demand demand, Constraints constraints, NewFields newFields, String onlyNodeId,
-        boolean reached, List<WantedNetwork> networks, String homeNodeId) {
+public record Needs(Demand demand, Constraints constraints, Platforms platforms, NewFields newFields,
+        String onlyNodeId, boolean reached, List<WantedNetwork> networks, String homeNodeId) {
 
     public boolean allows(Node node) {
         return onlyNodeId.isEmpty() || onlyNodeId.equals(node.getId());
     }
 
-    static Needs of(ClusterState state, Optional<Service> service, TaskSpec spec, String onlyNodeId,
+    static Needs of(ClusterState state, Optional<Service> service, Revision revision, String onlyNodeId,
             String homeNodeId) {
+        TaskSpec spec = revision.getTask();
         EndpointSpec endpoint = service.map(Service::getEndpoint).orElseGet(EndpointSpec::getDefaultInstance);
         return new Needs(Demand.of(service.map(Service::getId).orElse(""), spec), Constraints.of(spec.getPlacement()),
-                AgentAbility.wanted(spec).and(NewFields.in(endpoint)), onlyNodeId, endpoint.getPortsCount() > 0,
-                WantedNetwork.of(state, spec), homeNodeId);
+                Platforms.of(revision), AgentAbility.wanted(spec).and(NewFields.in(endpoint)), onlyNodeId,
+                endpoint.getPortsCount() > 0, WantedNetwork.of(state, spec), homeNodeId);
     }
 
     /** Of a task that has its addresses already. */
     Needs withoutNetworks() {
-        return new Needs(demand, constraints, newFields, onlyNodeId, reached, List.of(), "");
+        return new Needs(demand, constraints, platforms, newFields, onlyNodeId, reached, List.of(), "");
     }
 
     /** What a task that has no node yet needs. */
     public static Needs of(ClusterState state, Task task) {
-        TaskSpec spec = state.revision(task.getServiceId(), task.getRevision())
-                .map(Revision::getTask)
-                .orElseGet(TaskSpec::getDefaultInstance);
-        return of(state, state.service(task.getServiceId()), spec, task.getOnlyNodeId(), home(state, task));
+        Revision revision =
+                state.revision(task.getServiceId(), task.getRevision()).orElseGet(Revision::getDefaultInstance);
+        return of(state, state.service(task.getServiceId()), revision, task.getOnlyNodeId(), home(state, task));
     }
 
     /** See {@link #homeNodeId}. */

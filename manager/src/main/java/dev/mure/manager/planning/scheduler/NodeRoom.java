@@ -120,6 +120,9 @@ public final class NodeRoom {
         if (!needs.constraints().metBy(node)) {
             return Optional.of(Obstacle.CONSTRAINTS);
         }
+        if (!needs.platforms().metBy(node)) {
+            return Optional.of(Obstacle.PLATFORM);
+        }
         return AgentAbility.obstacle(node.getDescription(), needs.newFields())
                 .or(() -> needs.reached() && node.getDescription().getTrafficAddress().isEmpty()
                         ? Optional.of(Obstacle.OLDER_AGENT)

@@ -73,6 +73,9 @@ class ImageChoiceTest {
         manager.agents = (nodeId, question, patience) -> {
             assertThat(nodeId).isEqualTo("n1");
             assertThat(patience).isLessThan(Duration.ofSeconds(10));
+            if (question.hasDescribeImage()) {
+                return AgentAnswer.getDefaultInstance();
+            }
             asked.add(question.getLookUpImage());
             return AgentAnswer.newBuilder()
                     .setImageFound(ImageFound.newBuilder()

@@ -334,6 +334,6 @@ final class PlacementScenario {
     Optional<String> missingBeside(String task) {
         Task old = state.task(task).orElseThrow();
         Service service = state.service(old.getServiceId()).orElseThrow();
-        return ClusterRoom.missingBeside(state, service, state.currentRevision(service).orElseThrow().getTask(), old);
+        return ClusterRoom.missingBeside(state, service, state.currentRevision(service).orElseThrow(), old);
     }
 }

@@ -6,6 +6,7 @@ import dev.mure.agent.runtime.BoundedCall;
 import dev.mure.agent.runtime.RuntimeFailure;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.agent.runtime.docker.images.RegistryEndpoints.Endpoint;
 import dev.mure.node.Deadline;
 import dev.mure.node.registry.ImageName;
@@ -25,9 +26,11 @@ public final class ImageInspector {
 
     private final EngineConnection engine;
     private final ImageDigests digests;
+    private final PulledImages pulled;
     private final DigestCache<ImageDetails> cache = new DigestCache<>();
 
-    public ImageInspector(EngineConnection engine, ImageDigests digests) {
+    public ImageInspector(EngineConnection engine, ImageDigests digests, PulledImages pulled) {
+        this.pulled = pulled;
         this.engine = engine;
         this.digests = digests;
     }
@@ -41,7 +44,9 @@ public final class ImageInspector {
             throws RuntimeFailure, InterruptedException {
         ImageName image = access.image();
         if (image.digest().isEmpty()) {
-            return local(image.reference(), limit);
+            Optional<ImageDetails> own = local(image.reference(), limit);
+            // A registry may have the same tag for more platforms than that of this copy.
+            return own.isPresent() && wasPulled(image) ? own.map(copy -> copy.toBuilder().clearPlatforms().build()) : own;
         }
         Optional<ImageDetails> cached = cache.get(image);
         if (cached.isPresent()) {
@@ -60,6 +65,14 @@ public final class ImageInspector {
         }
         config.ifPresent(_ -> cache.put(image, details.build()));
         return Optional.of(details.build());
+    }
+
+    private boolean wasPulled(ImageName image) throws RuntimeFailure, InterruptedException {
+        try {
+            return digests.presentForAll(image, pulled).flatMap(ImageName::digest).isPresent();
+        } catch (Refused e) {
+            throw EngineErrors.infrastructure(e);
+        }
     }
 
     /** Describes the image that a container was created from. */

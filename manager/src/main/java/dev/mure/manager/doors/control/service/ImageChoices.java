@@ -6,8 +6,13 @@ import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.ClusterReads;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.image.ImageCheck;
+import dev.mure.manager.doors.control.image.ImageRequest;
+import dev.mure.manager.doors.control.image.ImageSurvey;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
+import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
@@ -19,12 +24,15 @@ import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.LookUpImageRequest;
 import dev.mure.v1.LookUpImageResponse;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.RegistryLogin;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackService;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -36,6 +44,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Looks up the images of requests that ask for it, before they are decided: the leader's thread waits for no registry. It is done where this
@@ -44,47 +53,88 @@ import java.util.regex.Pattern;
 public final class ImageChoices {
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
+    private static final String SERVICE_OVERRIDE = "mure's --no-resolve-image";
+    private static final String STACK_OVERRIDE = "--resolve-image never";
 
     private final ClusterReads reads;
+    private final AgentQuestions agents;
     private final ImageLookup lookup;
 
     public ImageChoices(ClusterReads reads, AgentQuestions agents) {
         this.reads = reads;
+        this.agents = agents;
         this.lookup = new ImageLookup(agents);
     }
 
     LookedUpImage of(CreateServiceRequest request) throws Refusal, InterruptedException {
-        if (request.getImageChoice() != ImageChoice.IMAGE_CHOICE_LOOK_UP) {
+        boolean lookUp = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP;
+        ClusterState state = reads.stale();
+        if (!(lookUp || request.getRefreshImage())
+                || AnsweredOnce.answered(state, ControlGrpc.getCreateServiceMethod(), request)) {
             return LookedUpImage.NONE;
         }
-        if (!request.getImageDigest().isEmpty()) {
-            return given(request.getImageDigest());
-        }
-        ClusterState state = reads.stale();
-        return AnsweredOnce.answered(state, ControlGrpc.getCreateServiceMethod(), request)
-                ? LookedUpImage.NONE
-                : find(state, request.getSpec(), login(request).login());
+        ImageRequest wanted = checked(state, request.getSpec(), login(request).login(), Optional.empty());
+        LookedUpImage image = lookUp
+                ? find(wanted, request.getImageDigest())
+                : lookup.refresh(state, wanted.task(), wanted.login(), "", LeaderForwarding.timeLeft());
+        // An imported service is known to run on its nodes.
+        return request.hasArrival() ? image : inspect(wanted, image, "", survey(state), SERVICE_OVERRIDE);
     }
 
     LookedUpImage of(UpdateServiceRequest request) throws Refusal, InterruptedException {
-        if (request.getImageChoice() != ImageChoice.IMAGE_CHOICE_LOOK_UP) {
-            return LookedUpImage.NONE;
-        }
-        if (!request.getImageDigest().isEmpty()) {
-            return given(request.getImageDigest());
-        }
-        if (Caller.current().kind() == Caller.Kind.READER) {
-            return LookedUpImage
-                    .warning("the image was not looked up: only who may update a service may ask registries");
-        }
+        ImageChoice choice = request.getImageChoice();
         ClusterState state = reads.stale();
-        if (AnsweredOnce.answered(state, ControlGrpc.getUpdateServiceMethod(), request)) {
+        if ((choice == ImageChoice.IMAGE_CHOICE_UNSPECIFIED && !request.getRefreshImage())
+                || AnsweredOnce.answered(state, ControlGrpc.getUpdateServiceMethod(), request)) {
             return LookedUpImage.NONE;
+        }
+        boolean lookUp = choice == ImageChoice.IMAGE_CHOICE_LOOK_UP;
+        LookedUpImage given =
+                lookUp && !request.getImageDigest().isEmpty() ? given(request.getImageDigest()) : LookedUpImage.NONE;
+        if (Caller.current().kind() == Caller.Kind.READER) {
+            return lookUp && given.digest().isEmpty()
+                    ? LookedUpImage
+                            .warning("the image was not looked up: only who may update a service may ask registries")
+                    : given;
         }
         Service service = Lookup.service(state, request.getService());
-        String image = request.getSpec().getTask().getContainer().getImage();
-        return find(state, request.getSpec(),
-                login(request).login().or(() -> ServiceLogins.find(state, service.getId(), image)));
+        Optional<Revision> next = newRevision(state, service, request, given);
+        if (next.isEmpty() && (!lookUp || given.digest().isPresent())) {
+            // Scaling and the like must work without a registry.
+            return given;
+        }
+        String name = request.getSpec().getTask().getContainer().getImage();
+        ImageRequest wanted = checked(state, request.getSpec(),
+                login(request).login().or(() -> ServiceLogins.find(state, service.getId(), name)),
+                state.currentRevision(service));
+        String kept = lookUp ? "" : next.orElseThrow().getImageDigest();
+        LookedUpImage image = LookedUpImage.NONE;
+        if (lookUp) {
+            image = find(wanted, request.getImageDigest());
+        } else if (request.getRefreshImage() && wanted.current()
+                .filter(current -> CurrentSpec.replacesAllTasks(current.getTask(), next.orElseThrow().getTask()))
+                .isPresent()) {
+            image = lookup.refresh(state, wanted.task(), wanted.login(), kept, LeaderForwarding.timeLeft());
+        }
+        return inspect(wanted, image, kept, survey(state), SERVICE_OVERRIDE);
+    }
+
+    /** The revision that the update would create without a lookup. One that will be refused creates none. */
+    private static Optional<Revision> newRevision(ClusterState state, Service service, UpdateServiceRequest request,
+            LookedUpImage given) {
+        // This state may be a moment behind the one that the client has read.
+        UpdateServiceRequest trial =
+                request.toBuilder().setSpecVersion(service.getSpecVersion()).clearIfRevision().build();
+        try {
+            Decided<UpdateServiceResponse> decided = new UpdateService(trial, given).decide(state, state.clockMillis());
+            return decided.mutations().stream()
+                    .map(Mutation::getPutRevision)
+                    .filter(revision -> decided.answer().getEffect() == UpdateServiceResponse.Effect.NEW_REVISION
+                            && revision.getNumber() == decided.answer().getRevision())
+                    .findFirst();
+        } catch (Refusal refusal) {
+            return Optional.empty();
+        }
     }
 
     /** By service; all at the same time, for some registries take seconds. */
@@ -95,11 +145,12 @@ public final class ImageChoices {
             return Map.of();
         }
         Duration timeLeft = LeaderForwarding.timeLeft();
+        ImageSurvey survey = survey(state);
         Map<String, Future<LookedUpImage>> lookups = new LinkedHashMap<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (StackService service : request.getStack().getServicesList()) {
                 if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP || isNew(state, service.getSpec())) {
-                    lookups.put(service.getSpec().getName(), threads.submit(() -> of(state, service, timeLeft)));
+                    lookups.put(service.getSpec().getName(), threads.submit(() -> of(state, service, survey, timeLeft)));
                 }
             }
         }
@@ -125,17 +176,27 @@ public final class ImageChoices {
                 .isEmpty();
     }
 
-    private LookedUpImage of(ClusterState state, StackService service, Duration timeLeft)
+    private LookedUpImage of(ClusterState state, StackService service, ImageSurvey survey, Duration timeLeft)
             throws Refusal, InterruptedException {
         ServiceSpec spec = service.getSpec();
-        RequestChecks.requireValid(() -> SpecValidation.check(spec));
-        Optional<RegistryLogin> given =
-                service.hasRegistryLogin() ? Optional.of(service.getRegistryLogin()) : Optional.empty();
-        new GivenLogin(given).requireFor(spec.getTask());
-        return lookup.find(state, spec.getTask(), given.or(() -> state.serviceByName(spec.getName())
-                .flatMap(known -> ServiceLogins.find(state, known.getId(),
-                        spec.getTask().getContainer().getImage()))),
-                timeLeft);
+        Optional<Service> known = state.serviceByName(spec.getName());
+        Optional<RegistryLogin> login = service.hasRegistryLogin()
+                ? Optional.of(service.getRegistryLogin())
+                : known.flatMap(
+                        found -> ServiceLogins.find(state, found.getId(), spec.getTask().getContainer().getImage()));
+        ImageRequest wanted = checked(state, spec, login, known.flatMap(state::currentRevision));
+        return inspect(wanted, lookup.find(state, spec.getTask(), login, timeLeft), "", survey, STACK_OVERRIDE);
+    }
+
+    private static LookedUpImage inspect(ImageRequest wanted, LookedUpImage image, String kept, ImageSurvey survey,
+            String override) throws Refusal, InterruptedException {
+        ImageCheck.Result result = ImageCheck.run(wanted, image.digest().orElse(kept), survey, override);
+        return new LookedUpImage(image.digest(),
+                Stream.concat(image.warnings().stream(), result.warning().stream()).toList(), result.details());
+    }
+
+    private ImageSurvey survey(ClusterState state) {
+        return new ImageSurvey(agents, state, LeaderForwarding.timeLeft());
     }
 
     private static LookedUpImage given(String digest) throws Refusal {
@@ -168,10 +229,17 @@ public final class ImageChoices {
                 request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty());
     }
 
-    private LookedUpImage find(ClusterState state, ServiceSpec spec, Optional<RegistryLogin> login)
-            throws Refusal, InterruptedException {
+    private static ImageRequest checked(ClusterState state, ServiceSpec spec, Optional<RegistryLogin> login,
+            Optional<Revision> current) throws Refusal {
         RequestChecks.requireValid(() -> SpecValidation.check(spec));
         new GivenLogin(login).requireFor(spec.getTask());
-        return lookup.find(state, spec.getTask(), login, LeaderForwarding.timeLeft());
+        return new ImageRequest(state, spec, login, current);
+    }
+
+    /** @param digest what the client has found by itself; may be empty */
+    private LookedUpImage find(ImageRequest wanted, String digest) throws Refusal, InterruptedException {
+        return digest.isEmpty()
+                ? lookup.find(wanted.state(), wanted.task(), wanted.login(), LeaderForwarding.timeLeft())
+                : given(digest);
     }
 }

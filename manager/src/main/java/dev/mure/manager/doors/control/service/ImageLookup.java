@@ -1,16 +1,15 @@
 package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.api.AgentQuestions;
+import dev.mure.manager.doors.control.image.ImageSurvey;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
-import dev.mure.spec.Constraints;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.LookUpImage;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.RegistryLogin;
 import dev.mure.v1.TaskSpec;
 import io.grpc.StatusException;
@@ -71,6 +70,24 @@ final class ImageLookup {
     }
 
     /**
+     * Looks up a tag as a swarm's nodes do when they start a task: a failure is no reason to refuse.
+     *
+     * @param pinned the digest that stays if the lookup fails; empty if there is none
+     * @return an empty digest, as opposed to none, for an image that came from no registry
+     */
+    LookedUpImage refresh(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, String pinned,
+            Duration timeLeft) throws InterruptedException {
+        Outcome outcome = ask(state, task, login, timeLeft);
+        if (outcome.trouble().isEmpty()) {
+            return new LookedUpImage(Optional.of(outcome.digest()), List.of());
+        }
+        return pinned.isEmpty()
+                ? LookedUpImage.NONE
+                : LookedUpImage.warning("image " + task.getContainer().getImage() + " could not be looked up, so the"
+                        + " new tasks run the same image as before, " + pinned + " (" + outcome.trouble() + ")");
+    }
+
+    /**
      * The digest alone; empty where the image goes by its name.
      *
      * @throws Refusal if nobody can say it
@@ -87,7 +104,7 @@ final class ImageLookup {
     private Outcome ask(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
             throws InterruptedException {
         String image = task.getContainer().getImage();
-        if (image.indexOf('@') >= 0 || state.nodes().stream().noneMatch(ImageLookup::hasEngine)) {
+        if (image.indexOf('@') >= 0 || state.nodes().stream().noneMatch(ImageSurvey::hasEngine)) {
             return Outcome.BY_NAME;
         }
         LookUpImage.Builder wanted = LookUpImage.newBuilder().setImage(image);
@@ -111,18 +128,9 @@ final class ImageLookup {
         return new Outcome("", why, false);
     }
 
-    private static boolean hasEngine(Node node) {
-        return node.getDescription().getRuntime().equals("docker");
-    }
-
     private static List<Node> candidates(ClusterState state, TaskSpec task) {
-        return state.nodes()
-                .stream()
-                .filter(node -> hasEngine(node) && node.getDescription().getFeatureLevel() >= ANSWERING
-                        && node.getState() == NodeState.NODE_STATE_READY && node.getMessage().isEmpty()
-                        && node.getSession().getLostClockMillis() == 0
-                        && node.getAvailability() == Node.Availability.ACTIVE
-                        && Constraints.met(task.getPlacement(), node))
+        return ImageSurvey.engines(state, task.getPlacement(), ANSWERING)
+                .filter(node -> node.getAvailability() == Node.Availability.ACTIVE)
                 .limit(MAX_AGENTS)
                 .toList();
     }

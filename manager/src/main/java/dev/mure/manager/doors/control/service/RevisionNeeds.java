@@ -6,6 +6,7 @@ import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.Constraints;
+import dev.mure.spec.Platforms;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.PortConfig;
@@ -27,11 +28,13 @@ final class RevisionNeeds {
     private final ClusterState state;
     private final Service service;
     private final TaskSpec spec;
+    private final Platforms platforms;
 
-    private RevisionNeeds(ClusterState state, Service service, TaskSpec spec) {
+    private RevisionNeeds(ClusterState state, Service service, Revision revision) {
         this.state = state;
         this.service = service;
-        this.spec = spec;
+        this.spec = revision.getTask();
+        this.platforms = Platforms.of(revision);
     }
 
     /**
@@ -40,7 +43,7 @@ final class RevisionNeeds {
      * @throws Refusal with what is missing
      */
     static void require(ClusterState state, Service service, Revision revision) throws Refusal {
-        Optional<String> missing = new RevisionNeeds(state, service, revision.getTask()).missing();
+        Optional<String> missing = new RevisionNeeds(state, service, revision).missing();
         if (missing.isPresent()) {
             throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "revision " + revision.getNumber() + " of service "
                     + service.getName() + " can't run any more: " + missing.get());
@@ -68,7 +71,12 @@ final class RevisionNeeds {
                     : Optional.of("no node meets its constraints: "
                             + String.join(", ", spec.getPlacement().getConstraintsList()));
         }
-        List<Node> largeEnough = allowed.stream().filter(node -> largeEnough(node.getDescription())).toList();
+        List<Node> able = allowed.stream().filter(platforms::metBy).toList();
+        if (able.isEmpty()) {
+            return platforms.unmetBy(allowed.getFirst())
+                    .map(text -> text + ", the nodes are " + Platforms.ofNodes(allowed));
+        }
+        List<Node> largeEnough = able.stream().filter(node -> largeEnough(node.getDescription())).toList();
         return largeEnough.isEmpty()
                 ? Optional.of("no node is as large as what it reserves")
                 : portsTaken(largeEnough);

@@ -1,0 +1,139 @@
+package dev.mure.agent.runtime.docker.images;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.mure.agent.runtime.docker.images.RegistryEndpoints.Endpoint;
+import dev.mure.node.registry.ImageName;
+import dev.mure.node.registry.StoredLogin;
+import dev.mure.v1.ImageDetails;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ssl.HttpsURLConnection;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What hosted registries do and docker-registry does not by itself: bearer tokens, and blobs in another server's storage. */
+class RegistryClientTest {
+
+    private static final String CONFIG = """
+            {"architecture":"arm64","os":"linux","config":{"Volumes":{"/data":{}}}}""";
+
+    /** The Authorization header and the body of the last request, by path. */
+    private final Map<String, String> seen = new ConcurrentHashMap<>();
+    private HttpServer registry;
+    private HttpServer storage;
+    private String manifest;
+    private volatile String blob = CONFIG;
+
+    @BeforeEach
+    void start() throws Exception {
+        manifest = "{\"config\":{\"digest\":\"" + digest(CONFIG) + "\"}}";
+        storage = server();
+        storage.createContext("/blob", exchange -> answer(exchange, 200, blob));
+        registry = server();
+        registry.createContext("/token", exchange -> answer(exchange, 200, "{\"access_token\":\"granted\"}"));
+        registry.createContext("/v2/team/web/", exchange -> {
+            if (!"Bearer granted".equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
+                exchange.getResponseHeaders().add("WWW-Authenticate",
+                        "Bearer realm=\"" + url(registry) + "token\",service=\"test\"");
+                answer(exchange, 401, "{}");
+            } else if (exchange.getRequestURI().getPath().contains("/blobs/")) {
+                exchange.getResponseHeaders().add("Location", url(storage) + "blob");
+                answer(exchange, 307, "{}");
+            } else {
+                answer(exchange, 200, manifest);
+            }
+        });
+    }
+
+    @AfterEach
+    void stop() {
+        registry.stop(0);
+        storage.stop(0);
+    }
+
+    @Test
+    void getsATokenAndKeepsItFromTheStorage() throws Exception {
+        assertThat(details(new StoredLogin("me", "secret", "")).getVolumesList()).containsExactly("/data");
+        assertThat(seen).containsEntry("/token", "Basic bWU6c2VjcmV0").containsEntry("/blob", "");
+    }
+
+    @Test
+    void exchangesAnIdentityToken() throws Exception {
+        assertThat(details(new StoredLogin("", "", "identity")).getPlatforms(0).getArchitecture()).isEqualTo("arm64");
+        assertThat(seen.get("/token")).contains("scope=repository%3Ateam%2Fweb%3Apull", "refresh_token=identity");
+    }
+
+    @Test
+    void rejectsContentWithAnotherDigest() {
+        blob = CONFIG.replace("/data", "/other");
+        assertThatIOException().isThrownBy(() -> details(new StoredLogin("me", "secret", "")))
+                .withMessageContaining("has another digest");
+    }
+
+    @Test
+    void usesPlainHttpOnlyWhereTheEngineDoes() throws IOException {
+        String config = """
+                "RegistryConfig":{"InsecureRegistryCIDRs":["::1/128","127.0.0.0/8"],
+                  "IndexConfigs":{"192.0.2.1:5000":{"Secure":false}},"Mirrors":["https://192.0.2.9"]}""";
+        assertThat(schemes("127.0.0.1:5000", config)).containsExactly("https", "http");
+        assertThat(schemes("192.0.2.1:5000", config)).containsExactly("https", "http");
+        assertThat(schemes("192.0.2.2:5000", config)).containsExactly("https");
+        assertThat(schemes("192.0.2.2:5000", config + ",\"HttpsProxy\":\"http://192.0.2.3\"")).isEmpty();
+        assertThat(endpoints(ImageName.parse("web").registry(), config))
+                .containsExactly(new Endpoint(URI.create("https://192.0.2.9/"), false));
+    }
+
+    private static List<String> schemes(String registry, String info) throws IOException {
+        return endpoints(registry, info).stream().map(endpoint -> endpoint.url().getScheme()).toList();
+    }
+
+    private static List<Endpoint> endpoints(String registry, String info) throws IOException {
+        return RegistryEndpoints.of(registry, ImageJson.parse(('{' + info + '}').getBytes(UTF_8)));
+    }
+
+    private ImageDetails details(StoredLogin login) throws Exception {
+        return new RegistryClient(url(registry), ImageName.parse("localhost:1/team/web:1@" + digest(manifest)),
+                Optional.of(login), HttpsURLConnection.getDefaultSSLSocketFactory(), Duration.ofMinutes(1)).details();
+    }
+
+    private void answer(HttpExchange exchange, int status, String body) throws IOException {
+        try (exchange) {
+            seen.put(exchange.getRequestURI().getPath(),
+                    Objects.requireNonNullElse(exchange.getRequestHeaders().getFirst("Authorization"), "")
+                            + new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+            exchange.sendResponseHeaders(status, body.length());
+            exchange.getResponseBody().write(body.getBytes(UTF_8));
+        }
+    }
+
+    private static HttpServer server() throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.start();
+        return server;
+    }
+
+    private static URI url(HttpServer server) {
+        return URI.create("http://localhost:" + server.getAddress().getPort() + '/');
+    }
+
+    private static String digest(String content) throws Exception {
+        byte[] hash = MessageDigest.getInstance("SHA-256").digest(content.getBytes(UTF_8));
+        return "sha256:" + HexFormat.of().formatHex(hash);
+    }
+}

@@ -8,6 +8,7 @@ import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.docker.DockerNetworks;
+import dev.mure.agent.runtime.docker.images.Emulators;
 import dev.mure.agent.session.NodeAnswers;
 import dev.mure.agent.session.SessionClient;
 import dev.mure.agent.session.SessionSettings;
@@ -330,6 +331,7 @@ final class Agent {
                 .addAllIgnored(found.support().ignored())
                 .setSwarmNodeId(found.swarmNodeId())
                 .setPortsAtStart(found.portsAtStart())
+                .addAllEmulatedArchitectures(Emulators.OF_KERNEL.architectures())
                 .addAllGenericResources(found.resources())
                 .setImageCleanupPercent(found.data().isEmpty() ? 0 : imageLimit));
         return description.build();

@@ -9,6 +9,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellText;
 import dev.mure.node.registry.RegistryName;
 import dev.mure.spec.MountText;
+import dev.mure.spec.Platforms;
 import dev.mure.spec.SharedMemory;
 import dev.mure.v1.Action;
 import dev.mure.v1.Mount;
@@ -16,6 +17,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
+import java.util.List;
 import java.util.Optional;
 
 /** Advises on tasks that failed, by the kind of failure. */
@@ -102,13 +104,19 @@ final class FailureAdvice {
             case PROGRAM_KILLED -> new Step(
                     "if it was the machine, the kernel's log on " + nodeName(failed) + " names what it killed",
                     "journalctl -k | grep -i 'out of memory'");
-            case IMAGE_MISSING, COMMAND_MISSING, UNHEALTHY, PROGRAM_ENDED ->
+            case IMAGE_MISSING, COMMAND_MISSING, EXEC_FORMAT_ERROR, UNHEALTHY, PROGRAM_ENDED ->
                     back(service, failed).orElseGet(() -> switch (trouble) {
                         case IMAGE_MISSING -> new Step("push that image, or name one that the registry has",
                                 update + "--image IMAGE " + name)
                                 .by(Action.Kind.UPDATE_IMAGE, service);
                         case COMMAND_MISSING ->
                                 new Step("name a command that the image has", update + "--entrypoint COMMAND " + name);
+                        case EXEC_FORMAT_ERROR -> new Step("build the image and its programs for "
+                                + state.node(failed.getNodeId()).map(node -> Platforms.ofNodes(List.of(node)))
+                                        .orElse("the node's platform")
+                                + " ('docker build --platform'), and begin its scripts with #!",
+                                update + "--image IMAGE " + name)
+                                .by(Action.Kind.UPDATE_IMAGE, service);
                         case UNHEALTHY -> new Step(
                                 peerHint(service, spec)
                                         + "mend what the check found; if the program only takes long to start, give it time",

@@ -102,6 +102,20 @@ class PlantedProblemsTest {
                         Trouble.CONSTRAINT_NOT_MET, "web.1",
                         "no suitable node (scheduling constraints not satisfied on 2 nodes)",
                         "n1: not met: node.labels.disk==ssd", "mure node update --label-add disk=ssd n1"),
+                new Planted("platform that no node runs", describe(sized(1), "n1",
+                        agent -> agent.setOs("linux").setArchitecture("x86_64")).update(spec -> {
+                            spec.getPlacementBuilder().addPlatformsBuilder().setOs("linux").setArchitecture("arm64");
+                            return spec;
+                        }).scale(1), Trouble.PLATFORM_NOT_MET, "web.1",
+                        "no suitable node (unsupported platform on 1 node)",
+                        "n1: the service is for linux/arm64, the node is linux/amd64", RUN + "--image IMAGE web"),
+                new Planted("global service for a platform that no node runs", describe(Scenario.nodes(1), "n1",
+                        agent -> agent.setOs("linux").setArchitecture("x86_64")).createGlobal("v1").update(spec -> {
+                            spec.getPlacementBuilder().addPlatformsBuilder().setOs("linux").setArchitecture("arm64");
+                            return spec;
+                        }).settleFor(30_000), Trouble.PLATFORM_NOT_MET, "web",
+                        "no task: the service is for linux/arm64, the nodes are linux/amd64", "",
+                        RUN + "--image IMAGE web"),
                 new Planted("all nodes drained or paused", sized(2).availability("n1", Node.Availability.DRAIN)
                         .availability("n2", Node.Availability.PAUSE).scale(1), Trouble.NODES_NOT_IN_USE, "web.1",
                         "no suitable node (2 nodes not available for new tasks): n1 is drained; n2 is paused",

@@ -1,6 +1,7 @@
 package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.api.RequestChecks;
+import dev.mure.manager.doors.control.image.AnonymousVolumes;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
@@ -9,6 +10,8 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.ImageChoice;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -46,12 +49,15 @@ public record CreateService(String id, ServiceSpec spec, GivenLogin login, Looke
                 .setHostnameIsNodeName(FilledSpec.hostnameIsNodeName(Optional.empty(), full.getTask()))
                 .build();
         List<Mutation> mutations = new ArrayList<>(login.kept(id));
-        mutations.add(Mutation.newBuilder().setPutRevision(revision).build());
+        mutations.add(Mutation.newBuilder().setPutRevision(
+                image.describe(revision, Optional.empty(), ImageChoice.IMAGE_CHOICE_UNSPECIFIED)).build());
         mutations.add(Mutation.newBuilder().setPutService(service).build());
         return new Decided<>(mutations, Optional.empty(), CreateServiceResponse.newBuilder()
                 .setId(id)
                 .setIndex(pending.index() + 1)
                 .addAllWarnings(image.warnings())
+                .addAllWarnings(AnonymousVolumes.onCreate(spec,
+                        image.details().orElse(ImageDetails.getDefaultInstance())))
                 .addAllWarnings(SpecWarnings.of(spec))
                 .addAllWarnings(PinnedNetworks.sharedAliases(pending, id, spec))
                 .build());

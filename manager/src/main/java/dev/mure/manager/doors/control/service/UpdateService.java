@@ -3,6 +3,7 @@ package dev.mure.manager.doors.control.service;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.image.AnonymousVolumes;
 import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.RolloutStates;
@@ -16,6 +17,7 @@ import dev.mure.node.registry.ImageName;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ImageChoice;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
@@ -99,7 +101,7 @@ public record UpdateService(UpdateServiceRequest request,
         boolean kept = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_KEEP
                 && ImageName.same(before.getTask().getContainer().getImage(),
                         after.getTask().getContainer().getImage());
-        return kept ? present : image.digest().orElse("");
+        return image.digest().orElse(kept ? present : "");
     }
 
     private Decided<UpdateServiceResponse> newRevision(ClusterState pending, Service service, ServiceSpec after,
@@ -117,7 +119,8 @@ public record UpdateService(UpdateServiceRequest request,
                         FilledSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
                 .build();
         List<Mutation> mutations = new ArrayList<>(TaskPolicies.intoRevisions(pending, service, after.getTask()));
-        mutations.add(Mutation.newBuilder().setPutRevision(revision).build());
+        mutations.add(Mutation.newBuilder().setPutRevision(
+                image.describe(revision, pending.currentRevision(service), request.getImageChoice())).build());
         mutations.add(put(StoredSpec.into(service.toBuilder(), after).setRevision(number).build()));
         mutations.addAll(login.kept(service.getId()));
         return decided(pending, service, Effect.NEW_REVISION, number, mutations, warnings);
@@ -140,6 +143,10 @@ public record UpdateService(UpdateServiceRequest request,
         }
         boolean resumed = !changed && !mutations.isEmpty();
         mutations.addAll(login.kept(service.getId()));
+        if (image.details().isPresent()) {
+            NextState.of(pending, mutations, nowMillis).currentRevision(service).flatMap(image::widen)
+                    .ifPresent(wider -> mutations.add(Mutation.newBuilder().setPutRevision(wider).build()));
+        }
         Effect other = mutations.isEmpty() ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
         return decided(pending, service, resumed ? Effect.RESUMED : other, service.getRevision(), mutations,
                 List.of());
@@ -168,6 +175,14 @@ public record UpdateService(UpdateServiceRequest request,
         return ControlRollout.mutationsOf(RolloutControl.resume(state, service, nowMillis));
     }
 
+    /** Of the image that the service runs after the update. */
+    private ImageDetails details(ClusterState pending, Service service, long revision, List<Mutation> mutations) {
+        return image.details().or(() -> pending.revision(service.getId(), revision)
+                .or(() -> mutations.stream().map(Mutation::getPutRevision)
+                        .filter(put -> put.getNumber() == revision).findFirst())
+                .map(Revision::getImageDetails)).orElse(ImageDetails.getDefaultInstance());
+    }
+
     private static Mutation put(Service service) {
         return Mutation.newBuilder().setPutService(service).build();
     }
@@ -180,6 +195,8 @@ public record UpdateService(UpdateServiceRequest request,
                 .setRevision(revision)
                 .setIndex(NextState.index(pending, mutations))
                 .addAllWarnings(image.warnings())
+                .addAllWarnings(AnonymousVolumes.onUpdate(request.getSpec(),
+                        details(pending, service, revision, mutations)))
                 .addAllWarnings(warnings)
                 .addAllWarnings(SpecWarnings.of(request.getSpec()))
                 .addAllWarnings(PinnedNetworks.sharedAliases(pending, service.getId(), request.getSpec()))

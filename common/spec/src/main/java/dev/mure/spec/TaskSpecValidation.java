@@ -8,6 +8,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.HealthConfig;
+import dev.mure.v1.ImagePlatform;
 import dev.mure.v1.Placement;
 import dev.mure.v1.PlacementPreference;
 import dev.mure.v1.ResourceAmounts;
@@ -141,6 +142,11 @@ final class TaskSpecValidation {
         Checker constraints = check.field("constraints", "constraint");
         constraints.atMost(placement.getConstraintsCount(), SpecLimits.CONSTRAINTS);
         checkPreferences(placement.getPreferencesList(), check.field("preferences", "placement-pref"));
+        Checker platforms = check.field("platforms", "platforms");
+        platforms.atMost(placement.getPlatformsCount(), SpecLimits.CONSTRAINTS);
+        for (ImagePlatform platform : placement.getPlatformsList()) {
+            platforms.texts(List.of(platform.getArchitecture(), platform.getOs()));
+        }
         for (String constraint : placement.getConstraintsList()) {
             Checker entry = constraints.entry(constraint);
             if (entry.texts(List.of(constraint))) {

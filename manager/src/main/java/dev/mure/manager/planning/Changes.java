@@ -3,6 +3,7 @@ package dev.mure.manager.planning;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.Platforms;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
@@ -112,7 +113,13 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return service.filter(Service::getRemoved).isPresent()
                 || !service.equals(before.service(serviceId))
                 || !after.rollout(serviceId).equals(before.rollout(serviceId))
-                || after.revisionsOf(serviceId).size() < before.revisionsOf(serviceId).size();
+                || after.revisionsOf(serviceId).size() < before.revisionsOf(serviceId).size()
+                || !platforms(after, serviceId).equals(platforms(before, serviceId));
+    }
+
+    /** An image may gain platforms without a new revision. */
+    private static Optional<Platforms> platforms(ClusterState state, String serviceId) {
+        return state.service(serviceId).flatMap(state::currentRevision).map(Platforms::of);
     }
 
     /** The objects whose time has come. */

@@ -3,21 +3,26 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.it.docker.MachineImages;
+import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stack files of the kinds that people have, deployed by the docker command. */
+/** Stack files of the kinds that people have, deployed by the docker command, and a migration deployed by ours. */
 @Tag("long")
 class StackFilesIT {
 
     private static final Path FILES = Path.of("src/test/resources/stacks").toAbsolutePath();
+    private static final String[] DEPLOY = {"stack", "deploy", "--resolve-image", "never", "-c", "-", "mg"};
 
     @RegisterExtension
     @Order(1)
@@ -51,6 +56,45 @@ class StackFilesIT {
 
         docker.type("docker stack rm " + name).succeeded();
         assertThat(docker.type("docker stack ls --format {{.Name}}").succeeded()).doesNotContain(name);
+    }
+
+    @Test
+    void aFailedMigrationKeepsItsLogAndARunningOneIsWaitedFor() {
+        MachineImages.makeBusybox(ENGINE.get().api());
+        MureCli mure = SHARED.get().cli();
+        MureCli failing = migration(mure, "echo the cause; /bin/busybox seq 60; exit 1");
+
+        CliResult failed = failing.run(DEPLOY);
+        assertThat(failed.exitCode()).as(failed.toString()).isEqualTo(11);
+        assertThat(failed.err()).contains("'mure service logs mg_migrate'").doesNotContain("the cause");
+        assertThat(mure.run("service", "logs", "mg_migrate").succeeded()).contains("the cause");
+        assertThat(mure.run("explain").out()).contains("mg_migrate.1", "mure service logs mg_migrate");
+
+        RunningCli first = migration(mure, "echo started; trap exit TERM; /bin/busybox sleep 600 & wait").start(DEPLOY);
+        await("the migration runs").atMost(LocalCluster.SETTLE_LIMIT)
+                .until(() -> mure.run("service", "logs", "mg_migrate").out().contains("started"));
+        RunningCli second = migration(mure, "true").start(DEPLOY);
+        await("the second deployment says that it waits").atMost(LocalCluster.SETTLE_LIMIT)
+                .until(() -> second.written().contains("waits for its current run to finish"));
+        assertThat(first.await(LocalCluster.SETTLE_LIMIT).err()).contains("was changed again meanwhile");
+
+        mure.run("service", "rm", "mg_migrate").succeeded();
+        CliResult waited = second.await(LocalCluster.SETTLE_LIMIT);
+        assertThat(waited.succeeded()).endsWith("Stack mg is deployed\n");
+        assertThat(waited.err()).containsOnlyOnce("the deployment waits for it: 'mure service rm mg_migrate' stops it");
+        mure.run("stack", "rm", "mg").succeeded();
+    }
+
+    private static MureCli migration(MureCli mure, String script) {
+        return mure.piping("""
+                services:
+                  migrate: {image: "bb:1", command: [/bin/busybox, sh, -c, "%s"], network_mode: host}
+                  app:
+                    image: bb:1
+                    network_mode: host
+                    depends_on: {migrate: {condition: service_completed_successfully}}
+                    deploy: {update_config: {monitor: 1s}}
+                """.formatted(script));
     }
 
     /** Who goes on with our own command has nothing restarted. */

@@ -36,6 +36,8 @@ public final class ComposeProject {
     private final Loader loader = new Loader();
     private final Source source;
     private final Value document;
+    /** With the services of all profiles. */
+    private final Value whole;
 
     private ComposeProject(Input input) {
         Path folder = input.workingFolder().toAbsolutePath().normalize();
@@ -53,6 +55,7 @@ public final class ComposeProject {
             throw new Place(shown(first), 0).fault("has no services: list them under the top-level key services");
         }
         Loader.KEYS.warn(merged, source.warnings());
+        whole = merged;
         document = merged.with(SERVICES, services(merged.get(SERVICES), input.profiles()));
     }
 
@@ -89,6 +92,13 @@ public final class ComposeProject {
     /** What the files say, as a stack of that name, with the content of its secrets and configs. */
     public StackSpec stack(String name) {
         return stack(name, file -> TaskFiles.content(file, loader.sourceOf(file, source)));
+    }
+
+    /** The whole names of the services that are in no active profile. */
+    public List<String> inactiveServices(String stack) {
+        Namespace namespace = new Namespace(stack, whole, source.warnings());
+        return whole.get(SERVICES).entries().keySet().stream().filter(key -> !document.get(SERVICES).has(key))
+                .map(namespace::serviceName).toList();
     }
 
     /** One line each, which begins with file and line. */

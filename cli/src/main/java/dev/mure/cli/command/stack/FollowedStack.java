@@ -15,7 +15,9 @@ import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** Shows how a stack is changed, service by service, until that is over. */
@@ -28,6 +30,7 @@ final class FollowedStack {
     private final String name;
     private final boolean terminal;
     private final RedrawnLines screen;
+    private final Set<String> warned = new HashSet<>();
     private List<String> shown = List.of();
 
     FollowedStack(Invocation invocation, String name) {
@@ -42,8 +45,13 @@ final class FollowedStack {
                 .flag("-q", "--quiet", "Wait without showing how it goes.");
     }
 
-    /** After a deployment. */
-    ExitCode deployed(long rolloutIndex) {
+    /**
+     * After a deployment.
+     *
+     * @param warnings those that were printed already
+     */
+    ExitCode deployed(long rolloutIndex, List<String> warnings) {
+        warned.addAll(warnings);
         return follow(rolloutIndex, false);
     }
 
@@ -55,7 +63,31 @@ final class FollowedStack {
     private ExitCode follow(long rolloutIndex, boolean back) {
         return invocation.flags().isSet("--detach")
                 ? ExitCode.OK
-                : Background.show(invocation.environment(), "mure stack ls", () -> end(watch(rolloutIndex), back));
+                : Background.show(invocation.environment(), "mure stack ls", () -> {
+                    StackView stack = watch(rolloutIndex);
+                    ExitCode exitCode = end(stack, back);
+                    invocation.out().flush();
+                    invocation.warn(unprinted(stack));
+                    return exitCode;
+                });
+    }
+
+    /** Prints each warning once, also with {@code --quiet}. */
+    private void warn(StackView stack) {
+        List<String> news = unprinted(stack);
+        if (!news.isEmpty()) {
+            if (terminal) {
+                // Progress is drawn again below.
+                screen.show(List.of());
+            }
+            invocation.out().flush();
+            invocation.warn(news);
+            invocation.err().flush();
+        }
+    }
+
+    private List<String> unprinted(StackView stack) {
+        return stack.getWarningsList().stream().filter(warned::add).toList();
     }
 
     private StackView watch(long rolloutIndex) {
@@ -70,6 +102,7 @@ final class FollowedStack {
                     && stack.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
                 return stack;
             }
+            warn(stack);
             invocation.environment().time().pause(LOOK);
         }
     }

@@ -53,7 +53,7 @@ final class StackDeploy implements Command {
                         + " STACK may be left out where the file has a name.")
                 .aliases("up")
                 .flag("--plan", "Change nothing: say what is new, changed, unchanged and gone, and why.")
-                .flag("--prune", "Remove services that are in no file any more.")
+                .flag("--prune", "Remove services that are in no file any more. Those of inactive profiles stay.")
                 .value(RESOLVE, "WHEN", "Look up in the registry what tags mean: always (default), changed or never.");
         return ImageFlags.declare(FollowedStack.declare(ComposeFlags.declare(specs)))
                 .footer("", "Example:", "  mure stack deploy -c compose.yml -c production.yml shop")
@@ -70,6 +70,7 @@ final class StackDeploy implements Command {
                 .setStack(flags.isSet("--with-registry-auth")
                         ? withLogins(application.stack(), invocation)
                         : application.stack())
+                .addAllInactiveServices(application.project().inactiveServices(application.stack().getName()))
                 .setPrune(flags.isSet("--prune"))
                 .setImageChoice(choice);
         try {
@@ -118,9 +119,8 @@ final class StackDeploy implements Command {
         invocation.warn(begun.getWarningsList().stream().map(application::placed).toList());
         for (StackChange change : begun.getChangesList()) {
             if (change.getEffect() != StackChange.Effect.UNCHANGED) {
-                invocation.out().append(StackWords.doing(change)).append(change.getEffect() == StackChange.Effect.LEFT
-                        ? ", which is in no file: --prune removes it\n"
-                        : "\n");
+                invocation.out().append(StackWords.doing(change))
+                        .append(StackWords.remark(change, ", which is in no file: --prune removes it")).append('\n');
             }
         }
         String name = application.stack().getName();
@@ -128,6 +128,6 @@ final class StackDeploy implements Command {
             invocation.out().append("Stack " + name + " is up to date\n");
             return ExitCode.OK;
         }
-        return new FollowedStack(invocation, name).deployed(begun.getRolloutIndex());
+        return new FollowedStack(invocation, name).deployed(begun.getRolloutIndex(), begun.getWarningsList());
     }
 }

@@ -54,17 +54,26 @@ final class StackWords {
         } + change.getKind() + " " + change.getName();
     }
 
+    /** Follows the name of a service that the active part of the files does not name. */
+    static String remark(StackChange change, String ifInNoFile) {
+        if (!change.getReason().isEmpty()) {
+            return " (" + change.getReason() + ")";
+        }
+        return change.getEffect() == StackChange.Effect.LEFT ? ifInNoFile : "";
+    }
+
     /** What would be done, and below it why. */
     static List<String> planned(StackChange change) {
         String effect = switch (change.getEffect()) {
             case CREATED -> "new";
             case CHANGED -> "changed";
-            case REMOVED, LEFT -> "gone";
+            case REMOVED -> "gone";
+            case LEFT -> change.getReason().isEmpty() ? "gone" : "kept";
             case UNCHANGED, UNRECOGNIZED -> "unchanged";
         };
         List<String> lines = new ArrayList<>();
         lines.add("%-9s  %-7s  %s%s".formatted(effect, change.getKind(), change.getName(),
-                change.getEffect() == StackChange.Effect.LEFT ? " (stays without --prune)" : ""));
+                remark(change, " (stays without --prune)")));
         change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
         return lines;
     }

@@ -118,6 +118,38 @@ class StackDeployTest extends TestWithManager {
     }
 
     @Test
+    void namesTheServicesOfInactiveProfilesAndSaysWhyOthersChangeOrStay() throws IOException {
+        Files.writeString(Path.of(file), """
+                services:
+                  web: {image: "web:1"}
+                  backup: {image: "backup:1", profiles: [ops]}
+                  named: {image: "backup:1", profiles: [ops], x-mure: {name: other}}
+                  debug: {image: "debug:1", profiles: [dev]}
+                """);
+        manager.answer("DeployStack", DeployStackResponse.newBuilder()
+                .addChanges(service("shop_backup", Effect.LEFT).setReason("its profile is not active"))
+                .addChanges(service("blog_web", Effect.CHANGED).setReason("it uses secret key")).build());
+
+        assertThat(mure("stack", "deploy", "--prune", "--profile", "dev", "-c", file, "shop").out()).startsWith("""
+                Keeping service shop_backup (its profile is not active)
+                Updating service blog_web (it uses secret key)
+                """);
+        assertThat(DeployStackRequest.parseFrom(manager.bodies("DeployStack").getFirst()).getInactiveServicesList())
+                .containsExactlyInAnyOrder("shop_backup", "other");
+    }
+
+    @Test
+    void printsEachWarningOnceEvenWhenQuiet() {
+        manager.answer("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7).addWarnings("one").build());
+        shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "").addWarnings("one"));
+        shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "").addWarnings("two"));
+        shows(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, "").addWarnings("two").addWarnings("three"));
+
+        assertThat(mure("stack", "deploy", "-q", "-c", file))
+                .isEqualTo(new Run(ExitCode.OK, "", "mure: one\nmure: two\nmure: three\n"));
+    }
+
+    @Test
     void whatManagersRefuseGetsItsPlace() {
         manager.refuse("DeployStack", 404, "not_found", "service blog_web: secret key not found");
 

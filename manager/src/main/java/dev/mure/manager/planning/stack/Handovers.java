@@ -36,12 +36,12 @@ public final class Handovers {
         Handovers handovers = new Handovers(state);
         steps.stream().filter(step -> step.getGoes() || step.hasNext()).forEach(handovers::giveUp);
         return steps.stream()
-                .map(step -> step.toBuilder().clearTakesOverFrom().addAllTakesOverFrom(handovers.givers(step)).build())
+                .map(step -> step.toBuilder().addAllTakesOverFrom(handovers.givers(step)).build())
                 .toList();
     }
 
     private void giveUp(StackStep step) {
-        ServiceSpec present = present(step);
+        ServiceSpec present = present(state, step.getServiceName());
         SortedSet<HostPort> kept = ports(step.getNext().getSpec());
         ports(present).stream().filter(port -> !kept.contains(port))
                 .forEach(port -> ports.put(port, step.getServiceName()));
@@ -53,7 +53,7 @@ public final class Handovers {
 
     private List<String> givers(StackStep step) {
         ServiceSpec next = step.getNext().getSpec();
-        List<String> shared = volumes(present(step));
+        List<String> shared = volumes(present(state, step.getServiceName()));
         return Stream.concat(
                 ports(next).stream().flatMap(port -> Optional.ofNullable(ports.get(port)).stream()),
                 volumes(next).stream().filter(volume -> !shared.contains(volume))
@@ -63,15 +63,15 @@ public final class Handovers {
     }
 
     /** As much of its spec as has ports and volumes. */
-    private ServiceSpec present(StackStep step) {
+    static ServiceSpec present(ClusterState state, String name) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
-        Optional<Service> service = state.serviceByName(step.getServiceName());
+        Optional<Service> service = state.serviceByName(name);
         service.map(Service::getEndpoint).ifPresent(spec::setEndpoint);
         service.flatMap(state::currentRevision).map(Revision::getTask).ifPresent(spec::setTask);
         return spec.build();
     }
 
-    private static SortedSet<HostPort> ports(ServiceSpec spec) {
+    static SortedSet<HostPort> ports(ServiceSpec spec) {
         return Stream.concat(spec.getEndpoint().getPortsList().stream().map(HostPort::of),
                 spec.getTask().getPortsList().stream().map(HostPort::of))
                 .filter(port -> port.number() != 0)

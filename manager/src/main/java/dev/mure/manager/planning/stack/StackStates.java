@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.stack;
 
+import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
@@ -46,7 +47,15 @@ public final class StackStates {
         return underWay(last) || last.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED
                 ? Optional.of(last)
                 : lastCompleted(stack).filter(rollout -> rollout.getStepsList().stream()
-                        .anyMatch(step -> step.hasBefore() || !step.getTouched()));
+                        .anyMatch(step -> !step.getFilesOnly() && (step.hasBefore() || !step.getTouched())));
+    }
+
+    /** The record of each deployed service. Each rollout takes them over from the one before. */
+    public static SortedMap<String, DeployedSettings> deployed(Stack stack) {
+        SortedMap<String, DeployedSettings> deployed = new TreeMap<>();
+        stack.getRollout().getStepsList().stream().filter(StackStep::hasDeployed)
+                .forEach(step -> deployed.put(step.getServiceName(), step.getDeployed()));
+        return deployed;
     }
 
     /** What each service depends on, by the files that hold now. */

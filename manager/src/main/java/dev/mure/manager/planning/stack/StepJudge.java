@@ -74,7 +74,9 @@ public final class StepJudge {
         }
         Optional<Service> found = state.serviceByName(step.getServiceName());
         if (found.isEmpty()) {
-            return new StepStatus(Kind.FAILED, step.getServiceName() + " was removed meanwhile");
+            return step.getFilesOnly()
+                    ? StepStatus.GOOD
+                    : new StepStatus(Kind.FAILED, step.getServiceName() + " was removed meanwhile");
         }
         Service service = found.get();
         Optional<StepStatus> byRollout = state.rollout(service.getId())
@@ -83,9 +85,23 @@ public final class StepJudge {
         if (byRollout.isPresent()) {
             return byRollout.get();
         }
-        StepStatus status = !back && startsNothing(step, service) ? StepStatus.GOOD : bySlots(step, service);
+        StepStatus status = !back && startsNothing(step, service)
+                ? StepStatus.GOOD
+                : failedTakeover(step, service).orElseGet(() -> bySlots(step, service));
         boolean tolerated = service.getUpdate().getFailureAction() == UpdateConfig.FailureAction.CONTINUE;
         return tolerated && status.kind() != Kind.UNDER_WAY ? StepStatus.GOOD : status;
+    }
+
+    /** A new service that got the port or volume of another has no second try: nobody serves meanwhile. */
+    private Optional<StepStatus> failedTakeover(StackStep step, Service service) {
+        if (back || step.hasBefore() || step.getTakesOverFromCount() == 0 || service.hasJob()) {
+            return Optional.empty();
+        }
+        return state.tasksOfService(service.getId()).stream()
+                .filter(task -> hasFailed(service, task)
+                        && task.getStatus().getFailure() != FailureKind.FAILURE_KIND_INFRASTRUCTURE)
+                .findFirst()
+                .map(task -> failed(Kind.FAILED, service, report(task)));
     }
 
     private boolean hasStopped(String name) {
@@ -96,9 +112,9 @@ public final class StepJudge {
     }
 
     /** Other labels or fewer replicas are not to blame for what was broken before. */
-    private static boolean startsNothing(StackStep step, Service service) {
+    private boolean startsNothing(StackStep step, Service service) {
         ServiceSpec before = step.getBefore().getSpec();
-        return step.getBefore().getRevision() == service.getRevision() && service.getReplicated().getReplicas() <= Math
+        return !WayBack.startedRun(state, step, service) && service.getReplicated().getReplicas() <= Math
                 .max(before.getReplicated().getReplicas(), before.getReplicatedJob().getTotalCompletions());
     }
 
@@ -138,21 +154,9 @@ public final class StepJudge {
         return planned && !watched ? StepStatus.GOOD : new StepStatus(Kind.UNDER_WAY, watched ? "being watched" : "");
     }
 
-    /** Whether all of a job's work is done. */
-    public static boolean isFinished(ClusterState state, Service job) {
-        List<Slot> slots = Slot.existingOf(state, job.getId());
-        return slots.size() >= job.getReplicated().getReplicas()
-                && slots.stream().allMatch(slot -> isFinished(state, job, slot));
-    }
-
-    private static boolean isFinished(ClusterState state, Service job, Slot slot) {
-        CurrentSpec current = new CurrentSpec(state, job);
-        return slot.tasks().stream().anyMatch(task -> current.inRun(task) && TaskFate.accomplished(state, task));
-    }
-
     private boolean isDone(Service service, CurrentSpec current, Slot slot) {
         return service.hasJob()
-                ? isFinished(state, service, slot)
+                ? JobRuns.isFinished(state, service, slot)
                 : slot.tasks().stream().filter(current::clean)
                         .anyMatch(task -> TaskFate.accomplished(state, task) || isAtWork(task));
     }
@@ -192,15 +196,22 @@ public final class StepJudge {
         if (slot.tasks().stream().anyMatch(task -> TaskFate.serves(state, task))) {
             return Optional.empty();
         }
-        FailureRule rule = new FailureRule(state);
-        CurrentSpec current = new CurrentSpec(state, service);
         return slot.tasks().stream()
-                .filter(task -> current.inRun(task) && TaskStates.ended(task)
-                        && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN && rule.isFailure(task))
+                .filter(task -> hasFailed(service, task))
                 .reduce((older, newer) -> newer)
-                .map(task -> failed(weight(slot, task), service, rule.report(task, task.getStatus().getError().isEmpty()
-                        ? "ended with exit code 0, and its restart policy wants it to run"
-                        : task.getStatus().getError())));
+                .map(task -> failed(weight(slot, task), service, report(task)));
+    }
+
+    private boolean hasFailed(Service service, Task task) {
+        return TaskStates.ended(task) && new CurrentSpec(state, service).inRun(task)
+                && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN
+                && new FailureRule(state).isFailure(task);
+    }
+
+    private RolloutFailure report(Task failed) {
+        return new FailureRule(state).report(failed, failed.getStatus().getError().isEmpty()
+                ? "ended with exit code 0, and its restart policy wants it to run"
+                : failed.getStatus().getError());
     }
 
     private Kind weight(Slot slot, Task failed) {

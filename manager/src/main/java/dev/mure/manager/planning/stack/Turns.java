@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.stack;
 
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.StackRolloutOrBuilder;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import java.util.List;
@@ -14,14 +16,20 @@ import java.util.stream.Stream;
  */
 public final class Turns {
 
+    private final ClusterState state;
     private final List<StackStep> steps;
+    private final boolean back;
+    private final JobWaits jobs;
     private final SortedMap<String, StackStep> byName = new TreeMap<>();
     /** What each depends on that is not done, also through services that don't change. */
     private final SortedMap<String, List<String>> dependencies = new TreeMap<>();
 
-    /** @param steps in their {@link StackOrder} */
-    public Turns(List<StackStep> steps, boolean back) {
-        this.steps = steps;
+    /** @param rollout with its steps in their {@link StackOrder} */
+    public Turns(ClusterState state, StackRolloutOrBuilder rollout, JobWaits jobs) {
+        this.state = state;
+        this.steps = List.copyOf(rollout.getStepsList());
+        this.back = StackStates.rollback(rollout);
+        this.jobs = jobs;
         for (StackStep step : steps) {
             byName.put(step.getServiceName(), step);
             dependencies.put(step.getServiceName(), back
@@ -38,8 +46,11 @@ public final class Turns {
         return step.getProgress() == Progress.WAITING || step.getProgress() == Progress.UNDER_WAY;
     }
 
-    /** The services that one waits for; none when its turn has come. */
+    /** The services that one waits for; none when its turn has come, unless {@link JobWaits} holds it back. */
     public List<String> awaited(StackStep step) {
+        if (back && WayBack.isUnfinishedJob(state, step)) {
+            return List.of();
+        }
         if (!step.getGoes()) {
             // A port is free with the turn of who had it, a volume when its tasks have stopped.
             Stream<String> givers = named(step.getTakesOverFromList())
@@ -53,6 +64,8 @@ public final class Turns {
                 .findFirst()
                 .map(this::dependencies)
                 .orElseGet(() -> steps.stream().filter(other -> !other.getGoes() && isOpen(other))
+                        .filter(other -> !back || jobs.holder(other).isEmpty()
+                                || other.getDependsOnList().contains(step.getServiceName()))
                         .map(StackStep::getServiceName))
                 .toList();
     }

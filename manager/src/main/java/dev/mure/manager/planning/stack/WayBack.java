@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
@@ -26,6 +27,10 @@ public final class WayBack {
         if (!step.getTouched()) {
             return step.build();
         }
+        if (changedOnlyFiles(forward)) {
+            return step.setProgress(Progress.WAITING).build();
+        }
+        step.clearFilesOnly();
         ServiceSpec before = step.getBefore().getSpec();
         if (!step.hasBefore() || isUnfinishedJob(state, forward)) {
             return step.setGoes(true).setProgress(Progress.WAITING).build();
@@ -36,11 +41,22 @@ public final class WayBack {
                 : step.setNext(step.getBefore()).setProgress(Progress.WAITING).build();
     }
 
-    /** It goes at once: else it would go on trying under the old services, and the next deployment would take it for done. */
+    /** False also where a deployment that this one replaced has changed more of the service. */
+    public static boolean changedOnlyFiles(StackStep step) {
+        return step.getFilesOnly() && step.hasBefore() && !step.getBefore().hasSpec();
+    }
+
+    /** Such a job is dealt with as soon as it does not run: else it would retry against the previous release. */
     public static boolean isUnfinishedJob(ClusterState state, StackStep step) {
         return step.getTouched() && state.serviceByName(step.getServiceName())
-                .filter(service -> service.hasJob() && service.getRevision() != step.getBefore().getRevision()
-                        && !StepJudge.isFinished(state, service))
+                .filter(service -> service.hasJob() && startedRun(state, step, service)
+                        && !JobRuns.isFinished(state, service))
                 .isPresent();
+    }
+
+    /** Whether the step's turn gave the service a new revision, or took over a job that was left unfinished. */
+    static boolean startedRun(ClusterState state, StackStep step, Service service) {
+        return service.getRevision() != step.getBefore().getRevision()
+                || JobRuns.isMarked(state, service, step.getBefore().getDeployed());
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagersSeen;
-import dev.mure.manager.planning.stack.StepJudge;
+import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.v1.Node;
 import dev.mure.v1.Placement;
 import dev.mure.v1.RestartPolicy.Condition;
@@ -94,7 +94,7 @@ class JobPlacementTest {
         }
         job.update(spec -> spec.setPlacement(Placement.newBuilder().setMaxReplicas(1))).settle();
         assertThat(job.slot(1)).isEqualTo("v1 shutdown/complete");
-        assertThat(StepJudge.isFinished(job.state(), job.service())).isTrue();
+        assertThat(JobRuns.isFinished(job.state(), job.service())).isTrue();
 
         assertThat(job.update("v2").settle().slot(1)).isEqualTo("v1 shutdown/complete, v2 running/running");
         assertThat(job.observe(1, COMPLETE).update("v1").settle().running("v1")).isEqualTo(1);

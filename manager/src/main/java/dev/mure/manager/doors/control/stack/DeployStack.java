@@ -68,18 +68,23 @@ final class DeployStack implements Decision<DeployStackResponse> {
                 .addAllReplacedFileIds(unfinished.getReplacedFileIdsList())
                 .addAllNewObjectIds(unfinished.getNewObjectIdsList());
         new StackObjects(series, ids, rollout, answer).make(spec);
-        rollout.addAllSteps(new StackSteps(series, ids, images, answer).of(request, unfinished));
+        FileUsers files = new FileUsers(series.state(), rollout.getReplacedFileIdsList());
+        rollout.addAllSteps(
+                new StackSteps(series, ids, images, files, answer).of(request, StackStates.deployed(present), unfinished));
 
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);
         StackStates.lastCompleted(present).ifPresent(next::setPrevious);
         boolean changes = replaces || rollout.getReplacedFileIdsCount() > 0
                 || rollout.getStepsList().stream().anyMatch(Turns::isOpen);
-        // Another order is noted too, and that what runs after a rollback is wanted.
+        // Another order or record is noted too, and that what runs after a rollback is wanted.
         if (changes || present.getRollout().getState() != RolloutState.ROLLOUT_STATE_COMPLETED
-                || !StackStates.dependencies(present).equals(StackStates.dependencies(next.build()))) {
+                || !StackStates.dependencies(present).equals(StackStates.dependencies(next.build()))
+                || !StackStates.deployed(present).equals(StackStates.deployed(next.build()))) {
             String id = known.map(NamedObject::getId).orElseGet(ids::next);
             StackProgress.begin(series, ids,
                     NamedObject.newBuilder().setId(id).setName(spec.getName()).setStack(next).build());
+            answer.addAllWarnings(JobWarnings.of(series.state(),
+                    series.state().object(id).orElseThrow().getStack().getRollout(), nowMillis));
         }
         return new Decided<>(series.mutations(), Optional.empty(), answer
                 .setRolloutIndex(changes ? rollout.getIndex() : 0)

@@ -8,6 +8,7 @@ import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.ExportStackResponse;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Service;
@@ -36,9 +37,16 @@ record ExportedStack(ClusterState state, String name) {
         Stacks.objects(state, name).forEach(object -> add(stack, object));
         Set<String> names = services.stream().map(Service::getName).collect(Collectors.toSet());
         Map<String, List<String>> dependencies = StackStates.dependencies(known);
+        Map<String, DeployedSettings> deployed = StackStates.deployed(known);
         for (Service service : services) {
             ServiceSpec spec = new ServiceViews(state).spec(service);
-            stack.addServicesBuilder().setSpec(byNames(spec)).addAllDependsOn(
+            ServiceSpec.Builder exported = byNames(spec).toBuilder();
+            // Naming the default would make deployments of the export reset the number.
+            if (spec.getReplicated().getReplicas() == 1
+                    && !deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()).getNamesReplicas()) {
+                exported.getReplicatedBuilder().clearReplicas();
+            }
+            stack.addServicesBuilder().setSpec(exported).addAllDependsOn(
                     dependencies.getOrDefault(service.getName(), List.of()).stream().filter(names::contains).toList());
             FileReference.in(spec.getTask()).flatMap(file -> file.in(state).stream()).filter(NamedObject::getSuperseded)
                     .forEach(file -> answer.addWarnings("service " + service.getName() + " has another version of "

@@ -8,11 +8,14 @@ import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RollBackStackResponse;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import java.util.Map;
 import java.util.Optional;
 
 /** Takes the last deployment of a stack back that was not taken back yet. One that stopped on its way back tries again. */
@@ -31,6 +34,9 @@ record RollBackStack(String name, IdSource ids, String author) implements Decisi
         Series series = new Series(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();
+            if (!StackStates.underWay(target)) {
+                catchUp(rollout, stack);
+            }
             new StackRun(series, ids, rollout).turnBack("manually requested rollback");
             Stack.Builder next = stack.toBuilder().setRollout(rollout);
             if (target.getIndex() == stack.getPrevious().getIndex()) {
@@ -42,5 +48,15 @@ record RollBackStack(String name, IdSource ids, String author) implements Decisi
                 .setRolloutIndex(target.getIndex())
                 .setIndex(NextState.index(pending, series.mutations()))
                 .build());
+    }
+
+    /** A finished rollout has expired deadlines, and a later one may have newer records of the services. */
+    private static void catchUp(StackRollout.Builder rollout, Stack stack) {
+        Map<String, DeployedSettings> deployed = StackStates.deployed(stack);
+        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+            step.clearWaitDeadlineClockMillis();
+            Optional.ofNullable(deployed.remove(step.getServiceName())).ifPresent(step::setDeployed);
+        }
+        deployed.forEach((service, record) -> rollout.addStepsBuilder().setServiceName(service).setDeployed(record));
     }
 }

@@ -10,6 +10,7 @@ import dev.mure.manager.doors.control.service.TaskPolicies;
 import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.v1.CreateServiceResponse;
@@ -20,6 +21,7 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
+import dev.mure.v1.StackStepOrBuilder;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
@@ -32,7 +34,12 @@ record ServiceTurn(Series series, IdSource ids) {
     /** Makes the service what its step says, and notes there what it was. */
     void take(StackStep.Builder step, boolean back) throws Refusal {
         Optional<Service> service = series.state().serviceByName(step.getServiceName());
-        Optional<ServiceVersion> present = service.map(found -> version(found, step.getGoes()));
+        if (back && step.getGoes() && service.filter(Service::hasJob).isPresent()
+                && new JobRollback(series, service.get()).keep(step)) {
+            step.clearGoes().setProgress(Progress.DONE).setClockMillis(series.nowMillis());
+            return;
+        }
+        Optional<ServiceVersion> present = service.map(found -> version(found, step));
         ServiceVersion wanted = back ? step.getBefore() : step.getNext();
         if (step.getGoes()) {
             if (service.isPresent()) {
@@ -40,17 +47,77 @@ record ServiceTurn(Series series, IdSource ids) {
             }
         } else if (service.isEmpty()) {
             create(wanted);
-        } else if (!back || !rollsBack(service.get(), wanted)) {
-            update(service.get(), wanted);
+            if (step.hasBefore()) {
+                // Revisions count from 1 again, so an equal number would not mean that nothing was started.
+                step.getBeforeBuilder().clearRevision();
+            }
+        } else if (!back) {
+            Service found = service.get();
+            boolean rerun = JobRuns.isAbandoned(series.state(), found, step.getDeployed())
+                    && !JobRuns.isRunning(series.state(), found);
+            update(found, scaled(wanted, found), rerun);
+        } else {
+            restore(service.get(), scaled(wanted, service.get()));
         }
         if (!step.getTouched()) {
             present.ifPresent(step::setBefore);
+        } else if (step.hasBefore() && !wanted.getKeepsReplicas()) {
+            step.getBeforeBuilder().clearKeepsReplicas();
         }
+        step.clearDeployed();
+        if (!step.getGoes() && wanted.hasDeployed()) {
+            step.setDeployed(wanted.getDeployed());
+        }
+        begun(step);
+    }
+
+    /**
+     * Gives a service that is not in the files the current versions of the replaced secrets and configs. Its other
+     * settings are its owner's, who may change them at any time, so the same serves for the rollback.
+     */
+    void updateFiles(StackStep.Builder step, FileUsers files, boolean back) throws Refusal {
+        Optional<Service> user = series.state().serviceByName(step.getServiceName())
+                .filter(service -> !service.hasJob() && !files.outdatedFiles(service).isEmpty());
+        if (user.isEmpty()) {
+            step.setProgress(Progress.DONE).setClockMillis(series.nowMillis());
+            return;
+        }
+        Service service = user.get();
+        if (!step.getTouched()) {
+            step.setBefore(ServiceVersion.newBuilder().setRevision(service.getRevision()));
+        }
+        ServiceVersion wanted = version(service, step).toBuilder()
+                .setSpec(files.updated(spec(service)))
+                .setRevision(step.getBefore().getRevision())
+                .build();
+        if (back && service.getRevision() == step.getRevision()) {
+            restore(service, wanted);
+        } else {
+            update(service, wanted);
+        }
+        begun(step);
+    }
+
+    private void begun(StackStep.Builder step) {
         step.setTouched(true)
                 .clearNext()
                 .setProgress(Progress.UNDER_WAY)
                 .setClockMillis(series.nowMillis())
                 .setRevision(series.state().serviceByName(step.getServiceName()).map(Service::getRevision).orElse(0L));
+    }
+
+    /** An autoscaler may have changed the number since the deployment began. */
+    private static ServiceVersion scaled(ServiceVersion version, Service service) {
+        return version.getKeepsReplicas() && service.hasReplicated() && !service.hasJob()
+                ? version.toBuilder().setSpec(version.getSpec().toBuilder().setReplicated(service.getReplicated()))
+                        .build()
+                : version;
+    }
+
+    private void restore(Service service, ServiceVersion before) throws Refusal {
+        if (!rollsBack(service, before)) {
+            update(service, before);
+        }
     }
 
     CreateServiceResponse create(ServiceVersion version) throws Refusal {
@@ -59,8 +126,13 @@ record ServiceTurn(Series series, IdSource ids) {
 
     /** No file says how often somebody had the tasks replaced with {@code --force}, so that is no difference. */
     Decided<UpdateServiceResponse> update(Service service, ServiceVersion version) throws Refusal {
+        return update(service, version, false);
+    }
+
+    private Decided<UpdateServiceResponse> update(Service service, ServiceVersion version, boolean force)
+            throws Refusal {
         ServiceSpec.Builder spec = version.getSpec().toBuilder();
-        spec.getTaskBuilder().setForceUpdate(spec(service).getTask().getForceUpdate());
+        spec.getTaskBuilder().setForceUpdate(spec(service).getTask().getForceUpdate() + (force ? 1 : 0));
         return series.add(new UpdateService(request(service, spec.build()).build(), image(version)));
     }
 
@@ -91,12 +163,16 @@ record ServiceTurn(Series series, IdSource ids) {
         return true;
     }
 
-    /** @param withLogin since that goes with a service that is removed */
-    private ServiceVersion version(Service service, boolean withLogin) {
+    /** The service before the step's turn; with its login if it is removed, since the login goes with it. */
+    private ServiceVersion version(Service service, StackStepOrBuilder step) {
         ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(spec(service))
                 .setRevision(service.getRevision())
+                .setKeepsReplicas(step.getNext().getKeepsReplicas())
                 .setImageDigest(series.state().currentRevision(service).map(Revision::getImageDigest).orElse(""));
-        if (withLogin) {
+        if (step.hasDeployed()) {
+            version.setDeployed(step.getDeployed());
+        }
+        if (step.getGoes()) {
             ServiceLogins.find(series.state(), service.getId(), version.getSpec().getTask().getContainer().getImage())
                     .ifPresent(version::setRegistryLogin);
         }
@@ -107,7 +183,7 @@ record ServiceTurn(Series series, IdSource ids) {
         return new ServiceViews(series.state()).spec(service);
     }
 
-    private static UpdateServiceRequest.Builder request(Service service, ServiceSpec spec) {
+    static UpdateServiceRequest.Builder request(Service service, ServiceSpec spec) {
         return UpdateServiceRequest.newBuilder()
                 .setService(service.getId())
                 .setSpecVersion(service.getSpecVersion())

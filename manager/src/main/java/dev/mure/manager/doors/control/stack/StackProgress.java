@@ -40,7 +40,7 @@ record StackProgress(String id, IdSource ids) implements Decision<Boolean> {
                 series.put(next);
             }
         } else if (nowMillis >= rollout.getEndedClockMillis() + AFTERLIFE.toMillis() && rollout.getStepsList().stream()
-                .allMatch(step -> pending.serviceByName(step.getServiceName()).isEmpty())) {
+                .allMatch(step -> step.getFilesOnly() || pending.serviceByName(step.getServiceName()).isEmpty())) {
             series.removeObject(id);
         }
         return new Decided<>(series.mutations(), Optional.empty(), !series.mutations().isEmpty(), rollout.getAuthor());

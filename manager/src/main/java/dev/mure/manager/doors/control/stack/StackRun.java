@@ -2,19 +2,28 @@ package dev.mure.manager.doors.control.stack;
 
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.planning.stack.StepJudge;
 import dev.mure.manager.planning.stack.StepStatus;
 import dev.mure.manager.planning.stack.Turns;
 import dev.mure.manager.planning.stack.WayBack;
 import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.state.spec.FileReference;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Takes the rollout of a stack as far as it can go now: notes who has got good, gives those their turn who waited for that, turns back at a
@@ -35,16 +44,41 @@ record StackRun(Series series, IdSource ids, StackRollout.Builder rollout) {
 
     /** @param why for the user */
     void turnBack(String why) {
+        Set<String> withdrawn = new HashSet<>(rollout.getReplacedFileIdsList());
+        withdrawn.addAll(new FileUsers(series.state(), rollout.getReplacedFileIdsList()).currentIds());
         for (String id : rollout.getReplacedFileIdsList().reversed()) {
             series.state().object(id).filter(NamedObject::getSuperseded)
                     .ifPresent(file -> series.put(file.toBuilder().setSuperseded(false).build()));
         }
-        List<StackStep> steps = WayBack.of(series.state(), rollout.getStepsList());
+        List<StackStep> steps = withUsersOf(withdrawn, WayBack.of(series.state(), rollout.getStepsList()));
         rollout.clearSteps().addAllSteps(steps)
                 .setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .setMessage(why)
                 .clearEndedAt()
                 .clearEndedClockMillis();
+    }
+
+    /** Leaves no service with a withdrawn version of a secret or config, such as one that was created since. */
+    private List<StackStep> withUsersOf(Set<String> withdrawn, List<StackStep> steps) {
+        Map<String, StackStep> byName = new LinkedHashMap<>();
+        FileUsers files = new FileUsers(series.state(), rollout.getReplacedFileIdsList());
+        for (StackStep step : steps) {
+            StackStep.Builder corrected = step.toBuilder();
+            ServiceSpec before = step.getBefore().getSpec();
+            if (FileReference.in(before.getTask()).map(FileReference::id).anyMatch(withdrawn::contains)) {
+                corrected.getBeforeBuilder().setSpec(files.updated(before));
+            }
+            byName.put(step.getServiceName(), corrected.build());
+        }
+        for (Service user : files.outdated()) {
+            StackStep step = byName.getOrDefault(user.getName(),
+                    StackStep.newBuilder().setServiceName(user.getName()).build());
+            if (!user.hasJob() && !Turns.isOpen(step)
+                    && files.outdatedFiles(user).stream().map(FileReference::id).anyMatch(withdrawn::contains)) {
+                byName.put(user.getName(), step.toBuilder().setFilesOnly(true).setProgress(Progress.WAITING).build());
+            }
+        }
+        return List.copyOf(byName.values());
     }
 
     private void judge() {
@@ -63,21 +97,55 @@ record StackRun(Series series, IdSource ids, StackRollout.Builder rollout) {
     private void takeTurns() {
         boolean back = StackStates.rollback(rollout);
         List<StackStep> steps = List.copyOf(rollout.getStepsList());
-        Turns turns = new Turns(steps, back);
-        for (int i = 0; i < steps.size() && series.bytes() < BYTES_AT_ONCE; i++) {
-            StackStep step = steps.get(i);
-            if (step.getProgress() == Progress.WAITING
-                    && (turns.awaited(step).isEmpty() || (back && WayBack.isUnfinishedJob(series.state(), step)))) {
-                try {
-                    new ServiceTurn(series, ids).take(rollout.getStepsBuilder(i), back);
-                } catch (Refusal refusal) {
-                    fail(rollout.getStepsBuilder(i),
-                            new StepStatus(StepStatus.Kind.FAILED,
-                                    step.getServiceName() + ": " + refusal.getMessage()));
-                    return;
+        JobWaits jobs = new JobWaits(series.state(), rollout, series.nowMillis());
+        Turns turns = new Turns(series.state(), rollout, jobs);
+        List<Integer> due = IntStream.range(0, steps.size())
+                .filter(i -> steps.get(i).getProgress() == Progress.WAITING && turns.awaited(steps.get(i)).isEmpty())
+                .boxed()
+                .toList();
+        if (!waitForJobs(jobs,
+                due.stream().flatMap(i -> jobs.holder(steps.get(i)).stream()).collect(Collectors.toSet()))) {
+            return;
+        }
+        FileUsers files = new FileUsers(series.state(), rollout.getReplacedFileIdsList());
+        for (int i : due) {
+            StackStep.Builder step = rollout.getStepsBuilder(i);
+            if (series.bytes() >= BYTES_AT_ONCE || jobs.holder(steps.get(i)).isPresent()) {
+                continue;
+            }
+            try {
+                if (step.getFilesOnly()) {
+                    new ServiceTurn(series, ids).updateFiles(step, files, back);
+                } else {
+                    new ServiceTurn(series, ids).take(step, back);
                 }
+            } catch (Refusal refusal) {
+                fail(step, new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + refusal.getMessage()));
+                return;
             }
         }
+    }
+
+    /**
+     * Keeps a deadline for each job that holds back a turn. Returns false if one has passed and failed the deployment;
+     * it stays in the step, so that the rollback does not wait a second time.
+     */
+    private boolean waitForJobs(JobWaits jobs, Set<String> awaited) {
+        boolean back = StackStates.rollback(rollout);
+        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+            boolean overdue = JobWaits.isOverdue(step, series.nowMillis());
+            if (!awaited.contains(step.getServiceName())) {
+                if (!(back && overdue)) {
+                    step.clearWaitDeadlineClockMillis();
+                }
+            } else if (overdue) {
+                fail(step, new StepStatus(StepStatus.Kind.FAILED, JobWarnings.overdue(step.getServiceName())));
+                return false;
+            } else if (step.getWaitDeadlineClockMillis() == 0) {
+                step.setWaitDeadlineClockMillis(jobs.deadline(step.build(), series.nowMillis()));
+            }
+        }
+        return true;
     }
 
     /** On the way back the others go on. */

@@ -11,15 +11,20 @@ import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.doors.control.service.UpdateDifferences;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.stack.Handovers;
+import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.ManualChanges;
+import dev.mure.manager.planning.stack.OmittedServices;
 import dev.mure.manager.planning.stack.StackOrder;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.planning.stack.WayBack;
 import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.StackValidation;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
@@ -31,7 +36,6 @@ import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import dev.mure.v1.TaskSpec;
-import dev.mure.v1.UpdateServiceResponse;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -41,6 +45,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Finds out what is to become of each service of a stack, by doing it all to a copy of the state: their turns come later, but no refusal must. */
 final class StackSteps {
@@ -49,6 +54,7 @@ final class StackSteps {
     private final Series trial;
     private final IdSource ids;
     private final Map<String, LookedUpImage> images;
+    private final FileUsers files;
     private final DeployStackResponse.Builder answer;
     private final Set<String> warnings = new LinkedHashSet<>();
 
@@ -58,16 +64,25 @@ final class StackSteps {
      * @param images what was looked up, by service
      * @param answer gets what is to become of each
      */
-    StackSteps(Series series, IdSource ids, Map<String, LookedUpImage> images, DeployStackResponse.Builder answer) {
+    StackSteps(Series series, IdSource ids, Map<String, LookedUpImage> images, FileUsers files,
+            DeployStackResponse.Builder answer) {
         this.series = series;
         this.trial = series.branch();
         this.ids = ids;
         this.images = images;
+        this.files = files;
         this.answer = answer;
     }
 
-    /** @param unfinished the rollout whose place this one takes: what that has touched still has to get good, or to go back */
-    List<StackStep> of(DeployStackRequest request, StackRollout unfinished) throws Refusal {
+    /**
+     * Builds the steps.
+     *
+     * @param deployed the records of earlier deployments, by service
+     * @param unfinished the rollout whose place this one takes: what that has touched still has to get good, or to go back
+     */
+    List<StackStep> of(DeployStackRequest request, Map<String, DeployedSettings> deployed, StackRollout unfinished)
+            throws Refusal {
+        Set<String> inactive = Set.copyOf(request.getInactiveServicesList());
         String stack = request.getStack().getName();
         requireRoom(request.getStack(), unfinished);
         Map<String, StackStep.Builder> steps = new LinkedHashMap<>();
@@ -80,22 +95,75 @@ final class StackSteps {
         }
         for (Service service : Stacks.services(series.state(), stack)) {
             if (!steps.containsKey(service.getName())) {
-                step.apply(service.getName()).setGoes(request.getPrune());
+                step.apply(service.getName()).setGoes(!inactive.contains(service.getName())
+                        && (request.getPrune() || isFailedJob(service, deployed)));
             }
         }
+        steps.forEach((name, one) -> Optional.ofNullable(deployed.get(name)).ifPresent(one::setDeployed));
+        Set<String> named = steps.values().stream().filter(StackStep.Builder::hasNext)
+                .map(StackStep.Builder::getServiceName).collect(Collectors.toSet());
         unfinished.getStepsList().stream().filter(StackStep::getTouched)
-                .forEach(earlier -> carryOver(earlier, step.apply(earlier.getServiceName())));
+                .forEach(earlier -> carryOver(earlier, step.apply(earlier.getServiceName()), named));
+        List<StackStep> own = steps.values().stream().map(StackStep.Builder::build)
+                .filter(one -> series.state().serviceByName(one.getServiceName())
+                        .map(service -> StackLabel.names(service.getLabelsList(), stack)).orElse(true))
+                .toList();
+        checkOmitted(OmittedServices.conflicts(series.state(), own, inactive));
+        files.outdated().stream().filter(user -> !named.contains(user.getName())).forEach(user -> addUser(user, step));
 
         List<StackStep> tried = new ArrayList<>();
         for (StackStep untried : ordered(steps.values().stream().map(StackStep.Builder::build).toList())) {
             try {
-                tried.add(tried(stack, untried));
+                tried.add(untried.getFilesOnly() ? triedFiles(untried) : tried(stack, untried, inactive));
             } catch (Refusal refusal) {
                 throw refusal.about("service " + Lookup.plain(untried.getServiceName()));
             }
         }
         answer.addAllWarnings(warnings);
         return tried;
+    }
+
+    /** A rollback keeps a failed job for its log, and only until the next deployment. */
+    private boolean isFailedJob(Service service, Map<String, DeployedSettings> deployed) {
+        return JobRuns.isAbandoned(series.state(), service,
+                deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()))
+                && !JobRuns.isRunning(series.state(), service);
+    }
+
+    private void checkOmitted(List<OmittedServices.Conflict> conflicts) throws Refusal {
+        for (OmittedServices.Conflict conflict : conflicts) {
+            String line = "service " + Lookup.plain(conflict.service()) + ": " + conflict.message();
+            RequestChecks.require(!conflict.refused(), line);
+            warnings.add(line);
+        }
+    }
+
+    /** A service that the files don't name, and that uses replaced content. An update would make a job run again. */
+    private void addUser(Service user, Function<String, StackStep.Builder> steps) {
+        if (user.hasJob()) {
+            files.outdatedFiles(user).forEach(file -> warnings.add("job " + user.getName() + " is not run again and keeps"
+                    + " the old content of " + file + ": 'mure " + FileReference.word(file.kind()) + " update "
+                    + file.name() + " FILE' runs it with the new content"));
+            return;
+        }
+        StackStep.Builder step = steps.apply(user.getName());
+        step.setFilesOnly(!step.getGoes());
+    }
+
+    private StackStep triedFiles(StackStep untried) throws Refusal {
+        ClusterState before = trial.state();
+        Optional<Service> user = before.serviceByName(untried.getServiceName())
+                .filter(service -> !files.outdatedFiles(service).isEmpty());
+        if (user.isEmpty()) {
+            return untried;
+        }
+        new ServiceTurn(trial, ids).updateFiles(untried.toBuilder(), files, false);
+        answer.addChangesBuilder().setKind("service").setName(untried.getServiceName()).setEffect(Effect.CHANGED)
+                .setReason("it uses " + files.outdatedFiles(user.get()).stream().map(FileReference::toString)
+                        .collect(Collectors.joining(", ")))
+                .addAllDifferences(UpdateDifferences.of(before, user.get(),
+                        files.updated(new ServiceViews(before).spec(user.get())), List.of()));
+        return untried.toBuilder().setProgress(Progress.WAITING).build();
     }
 
     private void requireRoom(StackSpec stack, StackRollout unfinished) throws Refusal {
@@ -125,14 +193,24 @@ final class StackSteps {
         return version.build();
     }
 
-    private void carryOver(StackStep earlier, StackStep.Builder step) {
-        step.setTouched(true).setClockMillis(series.nowMillis());
+    /** @param named the services of the files */
+    private void carryOver(StackStep earlier, StackStep.Builder step, Set<String> named) {
+        boolean filesOnly = WayBack.changedOnlyFiles(earlier);
+        if (filesOnly && (step.hasNext() || step.getGoes())) {
+            // Its next turn notes the whole spec; a rollback then corrects the versions of its secrets.
+            return;
+        }
+        step.setTouched(true).setFilesOnly(filesOnly).setClockMillis(series.nowMillis());
         if (earlier.hasBefore()) {
             step.setBefore(earlier.getBefore());
         }
         Optional<Service> service = series.state().serviceByName(step.getServiceName());
-        if (service.isPresent() && step.hasNext()) {
+        if (service.isPresent() && (step.hasNext() || step.getFilesOnly())) {
             step.setProgress(Progress.UNDER_WAY).setRevision(service.get().getRevision());
+        }
+        if (step.hasNext() && !earlier.hasBefore()) {
+            earlier.getTakesOverFromList().stream().filter(giver -> !named.contains(giver))
+                    .forEach(step::addTakesOverFrom);
         }
     }
 
@@ -144,7 +222,7 @@ final class StackSteps {
         return order.steps();
     }
 
-    private StackStep tried(String stack, StackStep untried) throws Refusal {
+    private StackStep tried(String stack, StackStep untried, Set<String> inactive) throws Refusal {
         StackStep.Builder step = untried.toBuilder();
         Optional<Service> present = trial.state().serviceByName(step.getServiceName());
         if (!step.hasNext() && present.isEmpty()) {
@@ -155,16 +233,23 @@ final class StackSteps {
             trial.add(new RemoveService(present.orElseThrow().getId()));
             change.setEffect(Effect.REMOVED);
         } else if (!step.hasNext()) {
-            change.setEffect(Effect.LEFT);
+            change.setEffect(Effect.LEFT)
+                    .setReason(inactive.contains(step.getServiceName()) ? "its profile is not active" : "");
             return untried;
         } else if (present.isEmpty()) {
             lookedUp(step);
             warn(step, new ServiceTurn(trial, ids).create(step.getNext()).getWarningsList());
+            if (step.hasDeployed()) {
+                warn(step, List.of("was removed by hand, and the deployment creates it again"));
+            }
+            step.getNextBuilder().setDeployed(ManualChanges.record(
+                    new ServiceViews(trial.state()).spec(trial.state().serviceByName(step.getServiceName()).orElseThrow()),
+                    step.getNext().getSpec().getReplicated().hasReplicas()));
             change.setEffect(Effect.CREATED);
         } else if (updates(stack, step, present.get(), change)) {
             change.setEffect(Effect.CHANGED);
         } else {
-            return step.clearNext().build();
+            return step.setDeployed(step.getNext().getDeployed()).clearNext().build();
         }
         return step.setProgress(Progress.WAITING).build();
     }
@@ -183,22 +268,14 @@ final class StackSteps {
                             task.getContainer().getImage()))
                     .ifPresent(now -> step.getNextBuilder().setImageDigest(now.getImageDigest()));
         }
-        Decided<UpdateServiceResponse> updated = new ServiceTurn(trial, ids).update(present, step.getNext());
-        warn(step, updated.answer().getWarningsList());
+        boolean changes = new ServiceUpdateTrial(trial, ids, present, lines -> warn(step, lines)).run(step, change);
 
         // A fresh login is no change of the service, and nothing to be taken back.
         GivenLogin login = ServiceTurn.login(step.getNext());
         login.requireFor(task);
         series.add(login.kept(present.getId()));
         step.getNextBuilder().clearRegistryLogin();
-
-        if (updated.answer().getEffect() == UpdateServiceResponse.Effect.RESUMED) {
-            change.addDifferences("its paused update is resumed");
-        }
-        change.addAllDifferences(UpdateDifferences.of(before, present,
-                new ServiceViews(trial.state()).spec(trial.state().service(present.getId()).orElseThrow()),
-                updated.mutations()));
-        return updated.answer().getEffect() != UpdateServiceResponse.Effect.UNCHANGED;
+        return changes;
     }
 
     /** Gives the step what its tag means now, and says whether that is known. */

@@ -2,10 +2,12 @@ package dev.mure.manager.doors.control.stack;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.control.service.ServiceViews;
+import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.planning.stack.StepJudge;
 import dev.mure.manager.planning.stack.StepStatus;
 import dev.mure.manager.planning.stack.Turns;
+import dev.mure.manager.planning.stack.WayBack;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject.KindCase;
@@ -64,21 +66,25 @@ final class StackViews {
         Stack stack = stacks.getOrDefault(name, Stack.getDefaultInstance());
         StackRollout rollout = stack.getRollout();
         StackView.Builder view = summary(rollout).setName(name)
-                .setCanRollBack(StackStates.rollbackTarget(stack).isPresent());
+                .setCanRollBack(StackStates.rollbackTarget(stack).isPresent())
+                .addAllWarnings(JobWarnings.of(state, rollout, nowMillis));
         SortedMap<String, StepStatus> statuses = StepJudge.judge(state, rollout, nowMillis);
-        Turns turns = new Turns(rollout.getStepsList(), StackStates.rollback(rollout));
+        JobWaits jobs = new JobWaits(state, rollout, nowMillis);
+        Turns turns = new Turns(state, rollout, jobs);
         SortedSet<String> others = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
         for (StackStep step : rollout.getStepsList()) {
             if (others.remove(step.getServiceName()) || Turns.isOpen(step)) {
                 List<String> awaited = step.getProgress() == Progress.WAITING ? turns.awaited(step) : List.of();
+                Optional<String> job = jobs.holder(step).filter(_ -> awaited.isEmpty());
+                boolean mayStay = StackStates.rollback(rollout) && WayBack.isUnfinishedJob(state, step);
                 view.addServices(counted(step.getServiceName())
                         .addAllDependsOn(step.getDependsOnList())
                         .setProgress(step.getProgress())
-                        .setGoes(step.getGoes() && Turns.isOpen(step))
-                        .setMessage(awaited.isEmpty()
+                        .setGoes(step.getGoes() && Turns.isOpen(step) && !mayStay)
+                        .setMessage(job.map(holder -> waitsForJob(step, holder)).orElseGet(() -> awaited.isEmpty()
                                 ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::words)
                                         .orElse("")
-                                : "waits for " + String.join(", ", awaited)));
+                                : "waits for " + String.join(", ", awaited))));
             }
         }
         others.forEach(service -> view.addServices(counted(service)));
@@ -87,6 +93,10 @@ final class StackViews {
                     .setMessage(statuses.firstKey() + ": " + statuses.sequencedValues().getFirst().words());
         }
         return view.build();
+    }
+
+    private static String waitsForJob(StackStep step, String job) {
+        return "waits for " + (job.equals(step.getServiceName()) ? "its current run" : "job " + job) + " to finish";
     }
 
     private static StackView.Builder summary(StackRollout rollout) {

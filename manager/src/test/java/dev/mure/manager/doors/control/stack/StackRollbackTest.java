@@ -139,7 +139,8 @@ class StackRollbackTest {
         for (int i = 0; i < 2; i++) {
             shop.deploy();
             assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-            assertThat(shop.running()).isEqualTo("web=web:1");
+            assertThat(shop.running()).isEqualTo("migrate= web=web:1");
+            assertThat(shop.view().getFailedService()).isEqualTo("shop_migrate");
         }
     }
 

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.doors.api.SpecSamples;
+import dev.mure.manager.doors.control.service.CreateService;
+import dev.mure.manager.doors.control.service.GivenLogin;
 import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.ServiceViews;
+import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.replication.leader.Decided;
@@ -32,6 +36,7 @@ import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackView;
 import dev.mure.v1.TaskState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,6 +53,7 @@ final class StackScenario {
     private final Map<String, StackService.Builder> services = new TreeMap<>();
     private final Map<String, String> configs = new TreeMap<>();
     private final Map<String, LookedUpImage> images = new TreeMap<>();
+    private final List<String> inactive = new ArrayList<>();
     private int lastId;
 
     /** @param dependsOn names without that of the stack */
@@ -65,6 +71,30 @@ final class StackScenario {
     StackScenario without(String service) {
         services.remove(service);
         return this;
+    }
+
+    /** The service stays in the file, in a profile that is not active. */
+    StackScenario inactive(String service) {
+        inactive.add("shop_" + service);
+        return without(service);
+    }
+
+    /** Changes a service as {@code service update} does. */
+    StackScenario byHand(String service, UnaryOperator<ServiceSpec.Builder> change) throws Refusal {
+        ServiceSpec spec = change.apply(spec(service).toBuilder()).build();
+        decide(new UpdateService(ServiceTurn.request(stored(service), spec).build(), LookedUpImage.NONE));
+        return this;
+    }
+
+    /** Creates a service that belongs to no stack. */
+    StackScenario plain(String name, String image, UnaryOperator<ServiceSpec.Builder> change) throws Refusal {
+        decide(new CreateService(nextId(), change.apply(SpecSamples.redis("shop_" + name, image).toBuilder()).build(),
+                new GivenLogin(Optional.empty()), LookedUpImage.NONE));
+        return this;
+    }
+
+    ServiceSpec spec(String service) {
+        return new ServiceViews(state()).spec(stored(service));
     }
 
     /** A config that the service gets. */
@@ -111,8 +141,9 @@ final class StackScenario {
     }
 
     DeployStackResponse deploy(boolean prune, StackSpec stack) throws Refusal {
-        return decide(new DeployStack(DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).build(), images,
-                this::nextId, "admin alice"));
+        return decide(new DeployStack(
+                DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).addAllInactiveServices(inactive).build(),
+                images, this::nextId, "admin alice"));
     }
 
     /** Deploys, and lets it come to a good end. */

@@ -1,0 +1,61 @@
+package dev.mure.manager.planning.stack;
+
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.List;
+
+/** Predicates on the current run of a job. */
+public final class JobRuns {
+
+    private JobRuns() {}
+
+    /** Whether all of a job's work is done. */
+    public static boolean isFinished(ClusterState state, Service job) {
+        List<Slot> slots = Slot.existingOf(state, job.getId());
+        return slots.size() >= job.getReplicated().getReplicas()
+                && slots.stream().allMatch(slot -> isFinished(state, job, slot));
+    }
+
+    static boolean isFinished(ClusterState state, Service job, Slot slot) {
+        CurrentSpec current = new CurrentSpec(state, job);
+        return slot.tasks().stream().anyMatch(task -> current.inRun(task) && TaskFate.accomplished(state, task));
+    }
+
+    /** Whether a rollback found the current run of the job unfinished, and it has not finished since. */
+    public static boolean isAbandoned(ClusterState state, Service job, DeployedSettings deployed) {
+        return isMarked(state, job, deployed) && !isFinished(state, job);
+    }
+
+    static boolean isMarked(ClusterState state, Service job, DeployedSettings deployed) {
+        return job.hasJob() && deployed.getUnfinishedRevision() > 0
+                && CurrentSpec.run(state, job.getId(), deployed.getUnfinishedRevision())
+                        == new CurrentSpec(state, job).run();
+    }
+
+    /** Whether a task of the job was seen to start and has not exited. */
+    public static boolean hasStartedTask(ClusterState state, Service job) {
+        return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task));
+    }
+
+    public static boolean isStarted(ClusterState state, Task task) {
+        return TaskFate.serves(state, task)
+                && !TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
+    }
+
+    /**
+     * Whether stopping the job could interrupt work. An agent may have started a task that it has not reported yet.
+     * A retry that waits for its delay, or a task that waits for a node or a registry, has nothing to lose.
+     */
+    public static boolean isRunning(ClusterState state, Service job) {
+        return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task)
+                || (TaskFate.holds(state, task) && !TaskFate.unassigned(task) && task.getStatus().getError().isEmpty()
+                        && !TaskFate.waitsForRegistry(task) && (!task.hasRestart() || TaskFate.serves(state, task))));
+    }
+}

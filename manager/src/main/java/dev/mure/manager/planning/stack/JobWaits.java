@@ -1,0 +1,121 @@
+package dev.mure.manager.planning.stack;
+
+import dev.mure.manager.planning.rollout.UpdatePolicy;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.v1.Service;
+import dev.mure.v1.StackRolloutOrBuilder;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.StackStep.Progress;
+import dev.mure.v1.StackStepOrBuilder;
+import dev.mure.v1.UpdateConfig;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Holds back the steps that would interrupt a running job: the job's own, and those of the services that it depends
+ * on, such as its database. In a rollback the services that depend on the job wait too; in a deployment they do anyway.
+ */
+public final class JobWaits {
+
+    private final ClusterState state;
+    private final List<StackStep> steps;
+    /** The job that holds back each step, by service name. */
+    private final SortedMap<String, String> holders = new TreeMap<>();
+
+    public JobWaits(ClusterState state, StackRolloutOrBuilder rollout, long nowMillis) {
+        this.state = state;
+        this.steps = List.copyOf(rollout.getStepsList());
+        boolean back = StackStates.rollback(rollout);
+        for (StackStep job : steps) {
+            // A deployment fails at the deadline; a rollback proceeds.
+            if (isRunning(job, rollout.getFailedService()) && !(back && isOverdue(job, nowMillis))) {
+                hold(job, back);
+            }
+        }
+    }
+
+    /** Whether the wait for that job has reached its deadline. */
+    public static boolean isOverdue(StackStepOrBuilder job, long nowMillis) {
+        return job.getWaitDeadlineClockMillis() > 0 && nowMillis >= job.getWaitDeadlineClockMillis();
+    }
+
+    /** The running job that a step has to wait for. */
+    public Optional<String> holder(StackStep step) {
+        return Optional.ofNullable(holders.get(step.getServiceName()));
+    }
+
+    /** The end of a wait that begins now. Jobs have no update policy, so the services that depend on one set it. */
+    public long deadline(StackStep job, long nowMillis) {
+        return steps.stream()
+                .filter(step -> step.getDependsOnList().contains(job.getServiceName()))
+                .mapToLong(step -> deadline(policy(step), nowMillis))
+                .max()
+                .orElseGet(() -> deadline(UpdateConfig.getDefaultInstance(), nowMillis));
+    }
+
+    private static long deadline(UpdateConfig policy, long nowMillis) {
+        return new UpdatePolicy(SpecDefaults.complete(policy), 1, 0).progressDeadline(nowMillis);
+    }
+
+    private UpdateConfig policy(StackStep step) {
+        return step.hasNext()
+                ? step.getNext().getSpec().getUpdate()
+                : state.serviceByName(step.getServiceName()).map(Service::getUpdate)
+                        .orElse(UpdateConfig.getDefaultInstance());
+    }
+
+    /** The job that failed may have done so by never starting: only its tasks that did start are waited for. */
+    private boolean isRunning(StackStep step, String failedService) {
+        return state.serviceByName(step.getServiceName())
+                .filter(job -> job.getName().equals(failedService)
+                        ? JobRuns.hasStartedTask(state, job)
+                        : JobRuns.isRunning(state, job))
+                .isPresent();
+    }
+
+    private void hold(StackStep job, boolean back) {
+        Set<String> held = dependencies(job);
+        boolean stops = job.getProgress() == Progress.WAITING && !job.getNext().getKeepsTasks();
+        if (stops && back) {
+            held.addAll(dependents(job));
+        } else if (stops) {
+            // The files no longer say whether the old job needs a service that is pruned.
+            steps.stream().filter(StackStep::getGoes).map(StackStep::getServiceName).forEach(held::add);
+        }
+        if (stops) {
+            held.add(job.getServiceName());
+        }
+        steps.stream()
+                .filter(step -> step.getProgress() == Progress.WAITING && !step.getNext().getKeepsTasks())
+                .map(StackStep::getServiceName)
+                // A service that does not exist yet can't interrupt anything.
+                .filter(name -> held.contains(name) && (back || state.serviceByName(name).isPresent()))
+                .forEach(name -> holders.putIfAbsent(name, job.getServiceName()));
+    }
+
+    /** Also indirect ones. One pass is enough, since each step comes after those that it depends on. */
+    private Set<String> dependencies(StackStep job) {
+        Set<String> found = new TreeSet<>(job.getDependsOnList());
+        for (StackStep step : steps.reversed()) {
+            if (found.contains(step.getServiceName())) {
+                found.addAll(step.getDependsOnList());
+            }
+        }
+        return found;
+    }
+
+    private Set<String> dependents(StackStep job) {
+        Set<String> found = new TreeSet<>(List.of(job.getServiceName()));
+        for (StackStep step : steps) {
+            if (step.getDependsOnList().stream().anyMatch(found::contains)) {
+                found.add(step.getServiceName());
+            }
+        }
+        return found;
+    }
+}

@@ -1,0 +1,110 @@
+package dev.mure.manager.planning.stack;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.HostPort;
+import dev.mure.node.registry.ImageName;
+import dev.mure.v1.Mount;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackStep;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * Finds the volumes and ports that a deployment would share with services that it leaves running although its files
+ * don't name them. The usual cause is a service that was renamed and deployed without {@code --prune}.
+ */
+public final class OmittedServices {
+
+    /** A template that gives each service its own volume. */
+    private static final Pattern PER_SERVICE = Pattern.compile("\\.(Service\\.(Name|ID)|Task\\.(Name|ID))");
+
+    /**
+     * One shared volume or port.
+     *
+     * @param service the one in the files
+     * @param refused if false, a warning is enough
+     */
+    public record Conflict(String service, boolean refused, String message) {}
+
+    private OmittedServices() {}
+
+    /** @param inactive the services of inactive profiles, which {@code --prune} does not remove */
+    public static List<Conflict> conflicts(ClusterState state, List<StackStep> steps, Set<String> inactive) {
+        SortedMap<String, ServiceSpec> omitted = new TreeMap<>();
+        steps.stream().filter(step -> !step.hasNext() && !step.getGoes())
+                .flatMap(step -> state.serviceByName(step.getServiceName()).stream())
+                .filter(service -> !(service.hasJob() && JobRuns.isFinished(state, service)))
+                .forEach(service -> omitted.put(service.getName(), Handovers.present(state, service.getName())));
+        List<Conflict> conflicts = new ArrayList<>();
+        for (StackStep step : steps.stream().filter(StackStep::hasNext).toList()) {
+            ServiceSpec present = Handovers.present(state, step.getServiceName());
+            omitted.forEach((name, spec) -> {
+                Pair pair = new Pair(step.getNext().getSpec(), present, name, spec, inactive.contains(name));
+                pair.ports(conflicts);
+                pair.volumes(conflicts);
+            });
+        }
+        return conflicts;
+    }
+
+    /** A service of the files, as it will be and as it is, and an omitted one. */
+    private record Pair(ServiceSpec next, ServiceSpec present, String name, ServiceSpec omitted, boolean inactive) {
+
+        /** The scheduler keeps tasks with the same host port apart; any other overlap is impossible. */
+        void ports(List<Conflict> conflicts) {
+            SortedSet<HostPort> shared = Handovers.ports(next);
+            shared.retainAll(Handovers.ports(omitted));
+            for (HostPort port : shared) {
+                boolean ingress = isIngress(next, port) || isIngress(omitted, port);
+                if (ingress || !Handovers.ports(present).contains(port)) {
+                    conflicts.add(new Conflict(next.getName(), ingress,
+                            "publish: port " + port.number() + " is already in use by " + other()));
+                }
+            }
+        }
+
+        void volumes(List<Conflict> conflicts) {
+            for (Mount mount : mounts(next)) {
+                String source = mount.getSource();
+                List<Mount> others = mounts(omitted).stream().filter(one -> one.getSource().equals(source)).toList();
+                boolean otherWrites = others.stream().anyMatch(one -> !one.getReadOnly());
+                if (others.isEmpty() || (mount.getReadOnly() && !otherWrites)
+                        || mounts(present).stream().anyMatch(one -> one.getSource().equals(source))) {
+                    continue;
+                }
+                String volume = (mount.getType() == Mount.Type.BIND ? "bind mount " : "volume ") + source;
+                boolean renamed = !present.hasTask() && !inactive && !mount.getReadOnly() && otherWrites
+                        && image(next).isOfRepository(image(omitted));
+                conflicts.add(new Conflict(next.getName(), renamed, renamed
+                        ? "would write to " + volume + " at the same time as " + other()
+                                + ", or list both services to run both"
+                        : "shares " + volume + " with " + other()));
+            }
+        }
+
+        private String other() {
+            return "service " + name + (inactive
+                    ? ", whose profile is not active: 'mure service rm " + name + "' removes it"
+                    : ", which is in no file: deploy with --prune to remove it");
+        }
+
+        private static boolean isIngress(ServiceSpec spec, HostPort port) {
+            return spec.getEndpoint().getPortsList().stream().map(HostPort::of).anyMatch(port::equals);
+        }
+
+        private static List<Mount> mounts(ServiceSpec spec) {
+            return spec.getTask().getContainer().getMountsList().stream()
+                    .filter(mount -> !mount.getSource().isEmpty() && !PER_SERVICE.matcher(mount.getSource()).find())
+                    .toList();
+        }
+
+        private static ImageName image(ServiceSpec spec) {
+            return ImageName.parse(spec.getTask().getContainer().getImage());
+        }
+    }
+}

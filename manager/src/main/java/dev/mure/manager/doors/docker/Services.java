@@ -57,10 +57,11 @@ final class Services {
                 .addAllLabels(filters.labels("label"))
                 .build()).getServicesList();
         List<NetworkView> networks = networks(request, services);
+        IngressAddresses ingress = IngressAddresses.of(request, services);
         List<Object> documents = new ArrayList<>();
         for (ServiceView service : services) {
             if (filters.fit("mode", mode(service)::equals) && filters.fit("runtime", "container"::equals)) {
-                Document document = document(service, networks);
+                Document document = ingress.addTo(document(service, networks), service);
                 documents.add(request.asksFor("status") ? withStatus(document, service) : document);
             }
         }
@@ -121,13 +122,15 @@ final class Services {
     private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
         ServiceView service = find(request, 0);
         List<NetworkView> networks = networks(request, List.of(service));
-        return request.lastShown().service.of(List.of(service, EndpointDocument.virtualIps(service.getId(), networks)),
-                () -> inspected(request, service, networks));
+        IngressAddresses ingress = IngressAddresses.of(request, List.of(service));
+        return request.lastShown().service.of(
+                List.of(service, EndpointDocument.virtualIps(service.getId(), networks), ingress.virtualIp(service)),
+                () -> inspected(request, service, networks, ingress));
     }
 
-    private static DockerAnswer inspected(DockerRequest request, ServiceView service, List<NetworkView> networks)
-            throws DockerFault {
-        Document document = document(service, networks);
+    private static DockerAnswer inspected(DockerRequest request, ServiceView service, List<NetworkView> networks,
+            IngressAddresses ingress) throws DockerFault {
+        Document document = ingress.addTo(document(service, networks), service);
         if (service.getRollbackTarget() != 0) {
             document.put("PreviousSpec", ServiceDocument.spec(shown(find(request, service.getRollbackTarget()))));
         }

@@ -128,7 +128,15 @@ final class Tasks {
                 ? List.of()
                 : request.call(ControlGrpc.getListNetworksMethod(), ListNetworksRequest.getDefaultInstance())
                         .getNetworksList();
-        return tasks.stream().map(task -> (Object) document(task, services.isJob(task), networks)).toList();
+        IngressAddresses ingress =
+                IngressAddresses.of(request, tasks.stream().flatMap(task -> services.find(task).stream()).toList());
+        List<Object> documents = new ArrayList<>();
+        for (TaskView task : tasks) {
+            Document document = document(task, services.isJob(task), networks);
+            documents.add(services.find(task).map(service -> ingress.addTo(document, task.getTask(), service))
+                    .orElse(document));
+        }
+        return documents;
     }
 
     /** The services of some tasks, as far as they are there, by id. */

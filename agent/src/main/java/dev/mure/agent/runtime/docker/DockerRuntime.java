@@ -93,7 +93,7 @@ public final class DockerRuntime implements ContainerRuntime {
     private final HealthWatch health;
     private final DockerFiles files;
     private final Optional<Supplier<Path>> nodeSocket;
-    private final FirstListening firstListening = new FirstListening(Path.of("/proc"));
+    private final FirstListening firstListening;
     private final AtomicBoolean swarmNoted = new AtomicBoolean();
     /** Ids of containers that we told to end: whoever waits for that is not kept waiting for an explanation. */
     private final Set<String> stopped = ConcurrentHashMap.newKeySet();
@@ -143,6 +143,7 @@ public final class DockerRuntime implements ContainerRuntime {
         this.files = files;
         this.pulled = pulled;
         this.engine = new EngineConnection(address);
+        this.firstListening = FirstListening.of(engine);
         this.logins = logins;
         this.digests = new ImageDigests(engine);
         this.inspector = new ImageInspector(engine, digests, pulled);

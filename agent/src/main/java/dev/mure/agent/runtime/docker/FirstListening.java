@@ -1,8 +1,13 @@
 package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.ContainerConfig;
 import com.github.dockerjava.api.model.ExposedPort;
+import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.InternetProtocol;
+import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,17 +15,32 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whether a server without a health check has still to begin with its work. In a network others find it by name as soon as it counts as running, and
- * most programs take a moment until they listen. Only images that expose a port are taken for servers.
+ * most programs take a moment until they listen. Only images that expose a port are taken for servers. A port that is exposed
+ * merely because it is published in host mode does not count: such a program may wait for its own name before it listens.
  *
  * @param proc
  *            where the engine's machine shows its processes
  */
-record FirstListening(Path proc) {
+record FirstListening(Path proc, Images images) {
+
+    /** Looks up the ports that an image exposes. */
+    interface Images {
+        ExposedPort @Nullable [] exposedPorts(String imageId) throws Refused, RuntimeFailure, InterruptedException;
+    }
+
+    static FirstListening of(EngineConnection engine) {
+        return new FirstListening(Path.of("/proc"), image -> Optional
+                .ofNullable(engine.call("inspect " + image, LIMIT, docker -> docker.inspectImageCmd(image).exec())
+                        .getConfig())
+                .map(ContainerConfig::getExposedPorts).orElse(null));
+    }
 
     /** Then it counts as running, whatever it does. */
     static final Duration LIMIT = Duration.ofSeconds(10);
@@ -29,17 +49,27 @@ record FirstListening(Path proc) {
     private static final Pattern LISTENS =
             Pattern.compile("(?m)^ *\\d+: (?!.{6}7F:)(?!0{24}01000000:)[0-9A-F]+:[0-9A-F]{4} [0-9A-F:]+ 0A ");
 
-    boolean isAwaited(InspectContainerResponse answer, Instant now) {
+    boolean isAwaited(InspectContainerResponse answer, Instant now) throws RuntimeFailure, InterruptedException {
         InspectContainerResponse.ContainerState state = answer.getState();
         return "running".equals(state.getStatus()) && state.getHealth() == null
                 && Instant.parse(Objects.requireNonNull(state.getStartedAt())).plus(LIMIT).isAfter(now)
                 && !ENGINES_OWN.containsAll(answer.getNetworkSettings().getNetworks().keySet())
-                && exposesPort(answer)
-                && !listens(Objects.requireNonNullElse(state.getPidLong(), 0L));
+                && hasTcpPort(answer.getConfig().getExposedPorts())
+                && !listens(Objects.requireNonNullElse(state.getPidLong(), 0L))
+                && imageExposesPort(answer);
     }
 
-    private static boolean exposesPort(InspectContainerResponse answer) {
-        ExposedPort[] exposed = answer.getConfig().getExposedPorts();
+    private boolean imageExposesPort(InspectContainerResponse answer) throws RuntimeFailure, InterruptedException {
+        boolean publishes = Optional.ofNullable(answer.getHostConfig()).map(HostConfig::getPortBindings)
+                .filter(ports -> !ports.getBindings().isEmpty()).isPresent();
+        try {
+            return !publishes || hasTcpPort(images.exposedPorts(answer.getImageId()));
+        } catch (Refused e) {
+            return true; // The image was removed by force; the wait is bounded anyway.
+        }
+    }
+
+    private static boolean hasTcpPort(ExposedPort @Nullable [] exposed) {
         return exposed != null
                 && Arrays.stream(exposed).anyMatch(port -> port.getProtocol() != InternetProtocol.UDP);
     }

@@ -3,6 +3,7 @@ package dev.mure.agent.runtime.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.core.DockerClientConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,13 +54,28 @@ class FirstListeningTest {
         assertThat(isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED)).isFalse();
     }
 
+    @Test
+    void aPortThatIsExposedOnlyByPublishingItDoesNotHoldTheTask() throws Exception {
+        sockets(HEAD, HEAD);
+        InspectContainerResponse published = DockerClientConfig.getDefaultObjectMapper().readValue("""
+                {"State": {"Status": "running", "Pid": 7, "StartedAt": "%s"}, "Image": "sha256:1",
+                 "NetworkSettings": {"Networks": {"shop": {}}},
+                 "HostConfig": {"PortBindings": {"9001/tcp": [{"HostPort": "9001"}]}},
+                 "Config": {"ExposedPorts": {"9001/tcp": {}}}}
+                """.formatted(STARTED), InspectContainerResponse.class);
+
+        assertThat(isAwaited(published, STARTED)).isFalse();
+        assertThat(new FirstListening(proc, _ -> new ExposedPort[] {ExposedPort.tcp(9001)}).isAwaited(published, STARTED))
+                .as("the image exposes it too").isTrue();
+    }
+
     private boolean isAwaited(String tcp, String tcp6) throws Exception {
         sockets(tcp, tcp6);
         return isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED);
     }
 
-    private boolean isAwaited(InspectContainerResponse container, Instant now) {
-        return new FirstListening(proc).isAwaited(container, now);
+    private boolean isAwaited(InspectContainerResponse container, Instant now) throws Exception {
+        return new FirstListening(proc, _ -> null).isAwaited(container, now);
     }
 
     private void sockets(String tcp, String tcp6) throws Exception {

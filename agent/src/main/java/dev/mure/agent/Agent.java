@@ -1,6 +1,7 @@
 package dev.mure.agent;
 
-import dev.mure.agent.dockerapi.DockerClients;
+import dev.mure.agent.dockerapi.DockerSocketProxy;
+import dev.mure.agent.dockerapi.OverlayNetworks;
 import dev.mure.agent.images.DataDisks;
 import dev.mure.agent.images.ImageCleanup;
 import dev.mure.agent.routes.RouteBook;
@@ -85,7 +86,7 @@ final class Agent {
     private final int imageLimit;
     private final List<GenericResource> resources;
     private final DoorOptions door;
-    private final Optional<DockerClients> clients;
+    private final Optional<DockerSocketProxy> dockerProxy;
     private final SecureRandom random = new SecureRandom();
     private volatile Optional<Traffic> remaining = Optional.empty();
 
@@ -100,13 +101,13 @@ final class Agent {
      *            how full the disk may be, in percent, before images that nobody needs are removed; 0 = never
      * @param resources
      *            what its administrator has declared to the agent
-     * @param clients
-     *            of Docker's API, where this node has an engine for them
+     * @param dockerProxy
+     *            empty if this node has no Docker socket
      */
     Agent(AgentEnrolment enrolment, ContainerRuntime runtime, Optional<DockerNetworks> engineNetworks,
             ClusterFile cluster,
             Path meshKey, int imageLimit, List<GenericResource> resources, DoorOptions door,
-            Optional<DockerClients> clients) {
+            Optional<DockerSocketProxy> dockerProxy) {
         this.enrolment = enrolment;
         this.nodeId = enrolment.nodeId();
         this.nodeName = enrolment.nodeName();
@@ -118,7 +119,7 @@ final class Agent {
         this.imageLimit = imageLimit;
         this.resources = List.copyOf(resources);
         this.door = door;
-        this.clients = clients;
+        this.dockerProxy = dockerProxy;
     }
 
     void run() throws WrongClusterException, EnrolmentRefusedException, IOException, InterruptedException {
@@ -161,23 +162,26 @@ final class Agent {
                     new OwnTasks(tasks::serving, runtime::endpoint, tasks::portsOfEngine), door,
                     this::managers, networks.answers());
             streams.endLeftovers();
+            OverlayNetworks overlays = new OverlayNetworks(networks::ensureBridge);
             SessionClient session = new SessionClient(nodeId, nodeName,
                     () -> description(machine, engine.engine(), traffic, networks), join,
                     cluster,
-                    tasks, outbox, new NodeAnswers(runtime, streams, tasks), images, new RouteBook(traffic, networks),
+                    tasks, outbox, new NodeAnswers(runtime, streams, tasks), images,
+                    new RouteBook(traffic, networks, overlays),
                     address -> dial(secured, address), settings, new Random(),
                     standing -> follow(standing, renewal, departure), engine::trouble);
             Thread renewing = Thread.ofVirtual().name("certificate-renewal").start(() -> renewAsLongAsItRuns(renewal));
             remaining = Optional.of(traffic);
             try (streams; AgentDoor operators = new AgentDoor(enrolment.folder(), departure)) {
                 operators.start();
-                clients.ifPresent(DockerClients::start);
                 traffic.start();
                 networks.begin(tasks, traffic);
+                dockerProxy.ifPresent(
+                        proxy -> proxy.start(nodeId, traffic::address, () -> cluster.record().managers(), overlays));
                 try {
                     runUntilItLeft(session, departure, networks);
                 } finally {
-                    clients.ifPresent(DockerClients::close);
+                    dockerProxy.ifPresent(DockerSocketProxy::close);
                     networks.closePorts();
                     traffic.finish(LAST_WAYS);
                 }
@@ -199,8 +203,8 @@ final class Agent {
                 traffic.awaitEnd(limit);
             }
         }
-        if (clients.isPresent()) {
-            clients.get().awaitEnd(end.left());
+        if (dockerProxy.isPresent()) {
+            dockerProxy.get().awaitTermination(end.left());
         }
     }
 

@@ -1,8 +1,7 @@
 package dev.mure.agent;
 
-import dev.mure.agent.dockerapi.DockerClients;
-import dev.mure.agent.dockerapi.NodeSocket;
-import dev.mure.agent.dockerapi.NodeSwarm;
+import dev.mure.agent.dockerapi.DockerSocket;
+import dev.mure.agent.dockerapi.DockerSocketProxy;
 import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.features.MureVersion;
@@ -99,15 +98,13 @@ public final class AgentMain {
             NativeFolder.choose(state);
             AgentEnrolment enrolment =
                     new AgentEnrolment(folder, nodeId, options.name(), options.join(), options.token());
-            Optional<NodeSocket> socket = openSocket(folder, options);
+            Optional<DockerSocket> socket = openSocket(folder, options);
             ClusterFile cluster = ClusterFile.open(state);
-            Optional<DockerClients> clients = socket.isEmpty()
-                    ? Optional.empty()
-                    : Optional.of(new DockerClients(socket.get(), options.engineSocket(),
-                            new NodeSwarm(dataDir, nodeId, () -> cluster.record().managers())));
+            Optional<DockerSocketProxy> proxy =
+                    socket.map(own -> new DockerSocketProxy(own, options.engineSocket(), dataDir));
             Agent agent = new Agent(enrolment, options.openRuntime(state, nodeId, socket), options.openNetworks(),
                     cluster, state.resolve("mesh-key"), options.imageCleanup(),
-                    options.genericResources(), options.door(), clients);
+                    options.genericResources(), options.door(), proxy);
             return run(new AgentProcess(folder, agent, options.keepConnections()), lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "
@@ -120,14 +117,14 @@ public final class AgentMain {
     }
 
     /** An agent that has none runs its tasks all the same. */
-    private static Optional<NodeSocket> openSocket(DataFolder folder, AgentOptions options) {
-        if (options.engineSocket().isEmpty() && !NodeSocket.isOfUnit(System.getenv())) {
+    private static Optional<DockerSocket> openSocket(DataFolder folder, AgentOptions options) {
+        if (options.engineSocket().isEmpty() && !DockerSocket.isFromSystemd(System.getenv())) {
             return Optional.empty();
         }
         try {
-            return Optional.of(NodeSocket.open(folder.path(), System.getenv()));
+            return Optional.of(DockerSocket.open(folder.path(), System.getenv()));
         } catch (IOException e) {
-            LoggerFactory.getLogger(AgentMain.class).warn("Docker's clients find no swarm on this node: {}",
+            LoggerFactory.getLogger(AgentMain.class).warn("Cannot open the Docker socket of this node: {}",
                     e.getMessage());
             return Optional.empty();
         }

@@ -1,6 +1,6 @@
 package dev.mure.agent;
 
-import dev.mure.agent.dockerapi.NodeSocket;
+import dev.mure.agent.dockerapi.DockerSocket;
 import dev.mure.agent.files.TaskFolders;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.DeclaredResources;
@@ -252,7 +252,7 @@ final class AgentOptions {
     }
 
     /** Opens the chosen runtime; its state is below {@code state}. An engine behind a port may be on another machine. */
-    ContainerRuntime openRuntime(Path state, String nodeId, Optional<NodeSocket> socket) throws IOException {
+    ContainerRuntime openRuntime(Path state, String nodeId, Optional<DockerSocket> socket) throws IOException {
         return switch (runtime) {
             case docker -> new DockerRuntime(findable(dockerHost()), DockerLogins.of(environment),
                     dockerHost().startsWith(TCP)

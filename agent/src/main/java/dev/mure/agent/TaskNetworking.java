@@ -124,6 +124,17 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
         return new Attachments(attachments, networks.nameServers());
     }
 
+    /** Prepares a network for a container that is not a task, and returns the engine's name for it. */
+    String ensureBridge(String networkId, Duration timeout) throws RuntimeFailure, InterruptedException {
+        if (firstLook.getCount() == 0 && !membership.getTrouble().isEmpty()) {
+            throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+                    "this node has no networks: " + membership.getTrouble());
+        }
+        String name = networks.join(networkId, timeout);
+        listen();
+        return name;
+    }
+
     private void listen() {
         networks.meshAddress().ifPresent(names::listenAt);
     }

@@ -1,129 +1,118 @@
 package dev.mure.agent.dockerapi;
 
-import dev.mure.agent.dockerapi.RequestHead.Header;
-import java.io.BufferedInputStream;
+import dev.mure.node.template.GoDuration;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.epoll.EpollDomainSocketChannel;
+import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpResponse;
+import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
- * Somebody who answers Docker's API at a socket of this machine.
+ * The engine or the manager of this node, as an HTTP server at a Unix socket.
  *
- * @param absence what is said where nobody does
+ * @param socket empty if the node has no such server
+ * @param unreachable the error message for a failed connection
+ * @param timedOut the error message for a timeout of the given length
  */
-record Backend(Path socket, String absence) {
+record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Supplier<String> unreachable,
+        Function<String, String> timedOut) {
 
-    private static final Path NOWHERE = Path.of("/dev/null");
+    /** Of a response that is held in memory. Listing 5,000 containers takes about a third of it. */
+    private static final int MAX_BODY_BYTES = 32 << 20;
 
-    private static final int MOST_IN_LINE = 1 << 16;
-    private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] (\\d{3}).*");
+    /** A response whose body is still to be read from the channel. */
+    record Exchange(HttpResponse head, BlockingChannel channel) implements AutoCloseable {
 
-    /** What an answer says before its body. */
-    record ReplyHead(int status, List<Header> headers) {
-
-        boolean isGood() {
-            return status >= 200 && status < 300;
-        }
-
-        Optional<String> header(String name) {
-            return headers.stream().filter(header -> header.is(name)).map(Header::value).findFirst();
-        }
-    }
-
-    /** An answer that has come whole. */
-    record Reply(ReplyHead head, String body) {}
-
-    /** One that still comes. */
-    record Stream(ReplyHead head, InputStream body, SocketChannel channel) implements AutoCloseable {
-
-        /** All of one that ends. */
-        Reply whole() throws IOException {
-            return new Reply(head, new String(body.readAllBytes(), StandardCharsets.UTF_8));
+        Response readAll() throws IOException {
+            return new Response(head.status(), head.headers(),
+                    new String(channel.readBody(MAX_BODY_BYTES), StandardCharsets.UTF_8));
         }
 
         @Override
         public void close() {
-            try {
-                channel.close();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            channel.close();
         }
     }
 
-    /** The engine of a node, which only runs containers if it has one. */
-    static Backend engine(Optional<Path> socket) {
-        return new Backend(socket.orElse(NOWHERE), socket
-                .map(path -> "the container engine at " + path + " does not answer: is it started?")
-                .orElse("this node has no container engine of its own: its tasks are plain processes, or on another machine"));
+    static Backend engine(EventLoopGroup loop, Optional<Path> socket) {
+        String unreachable = socket.map(path -> "the container engine at " + path + " does not answer: is it started?")
+                .orElse("this node has no container engine of its own: its tasks are plain processes, or on another"
+                        + " machine");
+        return new Backend(loop, socket, BlockingChannel.NO_TIMEOUT, () -> unreachable, _ -> unreachable);
     }
 
-    SocketChannel connect() throws IOException {
-        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+    static Backend manager(EventLoopGroup loop, LocalNode node, Duration timeout) {
+        return new Backend(loop, node.managerSocket(), timeout, node::whyNoManager,
+                waited -> "the manager of this node did not respond within " + waited
+                        + ": it hangs, or too few managers are online to elect a leader; see 'mure swarm status'");
+    }
+
+    Backend withTimeout(Duration other) {
+        return new Backend(loop, socket, other, unreachable, timedOut);
+    }
+
+    /** Sends a request on a new connection and reads the whole response. */
+    Response call(Request request) throws ApiException {
+        try (Exchange exchange = open(request)) {
+            return exchange.readAll();
+        } catch (IOException e) {
+            throw failure(e);
+        }
+    }
+
+    /** Sends a request on a new connection and reads the head of the response. */
+    Exchange open(Request request) throws ApiException {
+        BlockingChannel channel = connect(new HttpClientCodec());
         try {
-            channel.connect(UnixDomainSocketAddress.of(socket));
-            return channel;
+            return send(request, channel);
+        } catch (IOException e) {
+            throw failure(e);
+        }
+    }
+
+    /** Sends a request on an open connection, which is closed on failure. */
+    Exchange send(Request request, BlockingChannel channel) throws IOException {
+        try {
+            channel.setTimeout(timeout);
+            channel.write(request.toMessage());
+            return new Exchange((HttpResponse) channel.readHead().orElseThrow(EOFException::new), channel);
         } catch (IOException e) {
             channel.close();
             throw e;
         }
     }
 
-    /** Asks for something that may not be there; nor may anybody who would know. */
-    Optional<Reply> find(String target) {
+    BlockingChannel connect(ChannelHandler codec) throws ApiException {
+        Path path = socket.orElseThrow(() -> ApiException.unavailable(unreachable.get()));
+        EpollDomainSocketChannel channel = new EpollDomainSocketChannel();
+        BlockingChannel blocking = new BlockingChannel(channel, codec);
         try {
-            return Optional.of(get(target)).filter(reply -> reply.head().isGood());
+            blocking.await(loop.register(channel));
+            blocking.await(channel.connect(new DomainSocketAddress(path.toFile())));
+            return blocking;
         } catch (IOException e) {
-            return Optional.empty();
+            blocking.close();
+            throw failure(e);
         }
     }
 
-    /** Asks for something that ends. */
-    Reply get(String target) throws IOException {
-        try (Stream stream = follow(target)) {
-            return stream.whole();
-        }
-    }
-
-    /** Asks for something that may never end, by the older HTTP: in that an answer is all that comes until the end. */
-    Stream follow(String target) throws IOException {
-        SocketChannel channel = connect();
-        try {
-            ByteBuffer request = ByteBuffer
-                    .wrap(("GET " + target + " HTTP/1.0\r\nHost: localhost\r\n\r\n")
-                            .getBytes(StandardCharsets.ISO_8859_1));
-            while (request.hasRemaining()) {
-                int _ = channel.write(request);
-            }
-            InputStream in = new BufferedInputStream(Channels.newInputStream(channel));
-            return new Stream(head(in), in, channel);
-        } catch (IOException e) {
-            channel.close();
-            throw e;
-        }
-    }
-
-    static ReplyHead head(InputStream in) throws IOException {
-        Matcher status = STATUS.matcher(HttpLines.read(in, MOST_IN_LINE));
-        if (!status.matches()) {
-            throw new IOException("no answer in HTTP");
-        }
-        List<Header> headers = new ArrayList<>();
-        for (String line = HttpLines.read(in, MOST_IN_LINE); !line.isEmpty(); line = HttpLines.read(in, MOST_IN_LINE)) {
-            headers.add(Header.parse(line));
-        }
-        return new ReplyHead(Integer.parseInt(status.group(1)), headers);
+    ApiException failure(IOException cause) {
+        return switch (cause) {
+            case ApiException known -> known;
+            case SocketTimeoutException _ -> ApiException.unavailable(timedOut.apply(GoDuration.print(timeout)));
+            case BlockingChannel.MalformedException _ -> ApiException
+                    .unavailable("unreadable response from " + socket.orElseThrow() + ": " + cause.getMessage());
+            default -> ApiException.unavailable(unreachable.get());
+        };
     }
 }

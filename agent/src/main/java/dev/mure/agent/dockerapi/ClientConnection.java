@@ -1,197 +1,162 @@
 package dev.mure.agent.dockerapi;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
-import dev.mure.agent.dockerapi.RequestHead.MalformedException;
-import java.io.BufferedInputStream;
-import java.io.ByteArrayInputStream;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.DefaultHttpResponse;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestEncoder;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URLEncoder;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/**
- * What a client of Docker's asks on one connection: as much as it likes of a manager, and then one request of anybody. Who answers that gets it as it
- * came, with all that follows, so that streams and whatever engines come to know work too.
- */
+/** The server side of HTTP on one client's connection: reads requests, and frames responses. */
 final class ClientConnection {
 
-    /** For clients that still say something when they have their answer. */
-    private static final Duration LAST_WORDS = Duration.ofSeconds(1);
-    private static final int PIECE = 1 << 16;
+    private static final Logger log = LoggerFactory.getLogger(ClientConnection.class);
 
-    private final SocketChannel client;
-    private final InputStream in;
-    private final ClientAnswer answer;
-    private final Backend engine;
-    private final NodeSwarm swarm;
-    private final Supplier<Path> socket;
-    private final Set<Backend.Stream> followed;
+    /** Above the kernel's limit for a program's arguments and variables, and the largest config in Base64. */
+    private static final int MAX_BODY_BYTES = 4 << 20;
+    /** Closing while the client still sends would fail its write before it reads the response. */
+    private static final Duration LINGER = Duration.ofSeconds(1);
 
-    /**
-     * Has said nothing yet.
-     *
-     * @param socket for containers that ask for the engine's
-     * @param followed gets the streams of events that clients follow
-     */
-    ClientConnection(SocketChannel client, Backend engine, NodeSwarm swarm, Supplier<Path> socket,
-            Set<Backend.Stream> followed) {
-        this.client = client;
-        this.in = new BufferedInputStream(Channels.newInputStream(client));
-        this.answer = new ClientAnswer(client);
-        this.engine = engine;
-        this.swarm = swarm;
-        this.socket = socket;
-        this.followed = followed;
+    private final BlockingChannel channel;
+    private final CompletableFuture<Void> shutdown = new CompletableFuture<>();
+    private Optional<HttpRequest> current = Optional.empty();
+    private boolean keepAlive = true;
+    private boolean responding;
+    /** Between a response and the next request. */
+    private volatile boolean idle;
+
+    ClientConnection(BlockingChannel channel) {
+        this.channel = channel;
     }
 
-    /** Returns when it has ended. */
-    void serve() throws IOException {
-        try (ManagerAnswers manager = new ManagerAnswers(in, answer)) {
-            Optional<Backend> own = swarm.manager();
-            Optional<RequestHead> head = RequestHead.read(in);
-            while (own.isPresent() && head.filter(ClientConnection::isQuestion).isPresent()) {
-                head = manager.pass(own.get(), head.get()) ? RequestHead.read(in) : Optional.empty();
-            }
-            if (head.isPresent()) {
-                serve(head.get());
-            }
-        } catch (MalformedException e) {
-            answer.error(ClientAnswer.BAD_REQUEST, String.valueOf(e.getMessage()));
-        }
-    }
-
-    private static boolean isQuestion(RequestHead head) {
-        return head.method().equals("GET") && !head.hasBody()
-                && Destination.of(head.method(), head.segments()) == Destination.SWARM;
-    }
-
-    private void serve(RequestHead head) throws IOException {
-        JoinedAnswers joined = new JoinedAnswers(head, engine, swarm, answer);
-        switch (Destination.of(head.method(), head.segments())) {
-            case ENGINE -> toEngine(head, in);
-            case SWARM -> toSwarm(head, in);
-            case PING -> joined.ping();
-            case VERSION -> joined.version();
-            case INFO -> joined.info();
-            case NETWORKS -> joined.networks();
-            case EVENTS -> new JoinedEvents(head, answer, followed).follow(engine, swarm, in);
-            case NETWORK -> network(head);
-            case NEW_NETWORK -> {
-                byte[] body = body(head);
-                if (object(body).filter(DockerJson::isOfSwarm).isPresent()) {
-                    toSwarm(head.withBody(body.length), new ByteArrayInputStream(body));
-                } else {
-                    toEngine(head.withBody(body.length), new ByteArrayInputStream(body));
-                }
-            }
-            case UNUSED_NETWORKS -> {
-                byte[] filters = head.query("filters").orElse("{}").getBytes(StandardCharsets.UTF_8);
-                toEngine(object(filters).map(DockerJson::sparingTheSwarm)
-                        .map(spared -> head.withQuery("filters", spared.toString()))
-                        .orElse(head), in);
-            }
-            case NEW_CONTAINER -> {
-                byte[] asked = body(head);
-                byte[] body = object(asked).filter(container -> DockerJson.lead(container, socket))
-                        .map(container -> container.toString().getBytes(StandardCharsets.UTF_8))
-                        .orElse(asked);
-                toEngine(head.withBody(body.length), new ByteArrayInputStream(body));
-            }
-        }
-    }
-
-    /** The swarm's, by its own name or by that of the engine's part of it; else one of the engine's own. */
-    private void network(RequestHead head) throws IOException {
-        Optional<Backend> manager = swarm.manager();
-        String path = head.version() + "/networks/"
-                + URLEncoder.encode(head.segments().getLast(), StandardCharsets.UTF_8).replace("+", "%20");
-        if (manager.isEmpty() || manager.get().find(path).isPresent()) {
-            pass(manager.orElse(engine), head, in);
-            return;
-        }
-        Optional<String> known = engine.find(path)
-                .flatMap(reply -> object(reply.body().getBytes(StandardCharsets.UTF_8)))
-                .flatMap(DockerJson::networkOfSwarm);
-        if (known.isPresent()) {
-            toSwarm(head.withPath("/networks/" + known.get()), in);
-        } else {
-            toEngine(head, in);
-        }
-    }
-
-    private byte[] body(RequestHead head) throws IOException {
-        if (head.header("Expect").isPresent()) {
-            answer.goOn();
-        }
-        return HttpLines.body(head, in);
-    }
-
-    /** Empty if it is none: whoever answers says what is wrong. */
-    private static Optional<JsonObject> object(byte[] text) {
-        try {
-            return JsonParser.parseString(new String(text, StandardCharsets.UTF_8)) instanceof JsonObject object
-                    ? Optional.of(object)
-                    : Optional.empty();
-        } catch (JsonParseException e) {
+    /** Reads the next request, with its body unless it is to be tunnelled. Empty when no more will come. */
+    Optional<Request> readRequest() throws IOException {
+        idle = current.isPresent();
+        if (!keepAlive || (idle && shutdown.isDone())) {
             return Optional.empty();
         }
-    }
-
-    private void toSwarm(RequestHead head, InputStream body) throws IOException {
-        Optional<Backend> manager = swarm.manager();
-        if (manager.isPresent()) {
-            pass(manager.get(), head, body);
-        } else {
-            answer.absent(swarm);
-        }
-    }
-
-    private void toEngine(RequestHead head, InputStream body) throws IOException {
-        pass(engine, head, body);
-    }
-
-    private void pass(Backend backend, RequestHead head, InputStream body) throws IOException {
-        SocketChannel other;
+        // Until the whole request is read, an error response ends the connection.
+        keepAlive = false;
+        responding = false;
         try {
-            other = backend.connect();
-        } catch (IOException e) {
-            answer.absent(backend);
-            return;
+            current = channel.readHead().map(HttpRequest.class::cast);
+            idle = false;
+            if (current.isEmpty()) {
+                return Optional.empty();
+            }
+            Request request = Request.of(current.get());
+            return Optional.of(Route.of(request) == Route.ENGINE ? request : request.withBody(readBody(current.get())));
+        } catch (BlockingChannel.MalformedException e) {
+            throw new ApiException(HttpResponseStatus.BAD_REQUEST, "malformed HTTP request: " + e.getMessage());
         }
-        try (other) {
-            var to = Channels.newOutputStream(other);
-            to.write(head.alone().bytes());
-            Thread asking = Thread.ofVirtual().name("docker-client-asks").start(() -> {
+    }
+
+    private byte[] readBody(HttpRequest head) throws IOException {
+        if (HttpUtil.getContentLength(head, 0L) > MAX_BODY_BYTES) {
+            throw new BlockingChannel.MalformedException("the body is larger than " + MAX_BODY_BYTES + " bytes");
+        }
+        if (HttpUtil.is100ContinueExpected(head)) {
+            channel.write(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+        }
+        byte[] body = channel.readBody(MAX_BODY_BYTES);
+        keepAlive = HttpUtil.isKeepAlive(head);
+        return body;
+    }
+
+    void respond(Response response) throws IOException {
+        byte[] body = response.body().getBytes(StandardCharsets.UTF_8);
+        boolean headOnly = current.filter(request -> request.method().equals(HttpMethod.HEAD)).isPresent();
+        FullHttpResponse message = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, response.status(),
+                headOnly ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body));
+        message.headers().set(response.headers()).remove(HttpHeaderNames.TRANSFER_ENCODING)
+                .setInt("Content-Length", body.length);
+        writeHead(message);
+    }
+
+    /** Reports an error, or cuts off a response that has already begun. */
+    void fail(Response error) throws IOException {
+        if (responding) {
+            keepAlive = false;
+        } else {
+            respond(error);
+        }
+    }
+
+    /** Begins a response whose body follows in parts. Without a length it is the last on this connection. */
+    void beginResponse(HttpResponseStatus status, HttpHeaders headers) throws IOException {
+        HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, status, headers.copy());
+        if (!HttpUtil.isContentLengthSet(head)) {
+            keepAlive = false;
+            // docker-py takes a stream that is not chunked for an error.
+            HttpUtil.setTransferEncodingChunked(head,
+                    current.orElseThrow().protocolVersion().equals(HttpVersion.HTTP_1_1));
+        }
+        writeHead(head);
+    }
+
+    void writeContent(byte[] content) throws IOException {
+        channel.write(new DefaultHttpContent(Unpooled.wrappedBuffer(content)));
+    }
+
+    void endResponse() throws IOException {
+        channel.write(LastHttpContent.EMPTY_LAST_CONTENT);
+    }
+
+    private void writeHead(HttpResponse head) throws IOException {
+        responding = true;
+        keepAlive &= !shutdown.isDone();
+        head.headers().set("Connection", keepAlive ? "keep-alive" : "close");
+        channel.write(head);
+    }
+
+    /**
+     * Hands the rest of the connection to the engine, byte for byte, so that upgrades, HTTP/2 and endpoints of future
+     * engines work. The engine sees a half-close only when the client sends one: it cancels the request then.
+     */
+    void tunnel(Request request, Backend backend) throws IOException {
+        try (BlockingChannel engine = backend.connect(new HttpRequestEncoder())) {
+            responding = true;
+            engine.write(request.toTunnelHead());
+            Thread upload = Thread.ofVirtual().name("docker-upload").start(() -> {
                 try {
-                    copy(body, other);
-                    // As its clients do: for a command that reads, this is the end of what it reads.
-                    other.shutdownOutput();
+                    channel.transferTo(engine);
                 } catch (IOException e) {
-                    // One of them has gone, which whoever brings the answer notices.
+                    log.debug("The engine stopped reading a request", e);
                 }
             });
-            copy(Channels.newInputStream(other), client);
-            client.shutdownOutput();
-            boolean _ = asking.join(LAST_WORDS);
+            engine.transferTo(channel);
+            boolean _ = upload.join(LINGER);
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            throw BlockingChannel.interrupted();
         }
     }
 
-    private static void copy(InputStream from, SocketChannel to) throws IOException {
-        var out = Channels.newOutputStream(to);
-        byte[] piece = new byte[PIECE];
-        for (int read = from.read(piece); read >= 0; read = from.read(piece)) {
-            out.write(piece, 0, read);
+    /** Lets a request in progress finish, and accepts no further one. May be called from any thread. */
+    void shutDown() {
+        shutdown.complete(null);
+        if (idle) {
+            channel.close();
         }
+    }
+
+    /** Registers an action that ends an endless response when the agent exits. */
+    void onShutdown(Runnable action) {
+        var _ = shutdown.thenRun(action);
     }
 }

@@ -1,4 +1,4 @@
-/** Docker's API of a node: its engine with the swarm in it, behind one socket. */
+/** The Docker socket proxy: serves the node's engine and the cluster through one socket. */
 @NullMarked
 package dev.mure.agent.dockerapi;
 

@@ -22,6 +22,8 @@ public final class MeshView {
             mesh.addNetworks(MeshNetwork.newBuilder()
                     .setId(network.getId())
                     .setName(network.getName())
+                    .addAllLabels(network.getLabelsList())
+                    .setCreatedAt(network.getMeta().getCreatedAt())
                     .setNetwork(network.getNetwork()));
         }
         state.nodes()

@@ -1,0 +1,100 @@
+package dev.mure.agent.dockerapi;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import dev.mure.agent.runtime.docker.EngineSocket;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Creates, lists and inspects containers at the engine, translating overlay networks and the socket's path. */
+final class ContainerHandler {
+
+    private static final String NETWORK_ID = "NetworkID";
+
+    private final Backends backends;
+    private final Supplier<Path> socket;
+
+    ContainerHandler(Backends backends, Supplier<Path> socket) {
+        this.backends = backends;
+        this.socket = socket;
+    }
+
+    Response create(Request request) throws IOException {
+        Optional<JsonObject> given = JsonFields.parseObject(request.text());
+        if (given.isEmpty()) {
+            return backends.engine().call(request);
+        }
+        JsonObject container = given.get().deepCopy();
+        resolveNetworks(container, new NetworkResolver(backends));
+        replaceSocketMounts(container, socket);
+        return backends.engine().call(container.equals(given.get()) ? request : request.withText(container.toString()));
+    }
+
+    Response list(Request request) throws ApiException {
+        boolean byNetwork = !Filters.of(request).get("network").isEmpty();
+        return inspect(byNetwork ? EngineNetworks.list(backends.engine()).withBridgesInFilter(request) : request);
+    }
+
+    Response inspect(Request request) throws ApiException {
+        Response response = backends.engine().call(request);
+        return EngineNetworks.mentionsId(response.body(), NETWORK_ID)
+                ? response.withBody(EngineNetworks.list(backends.engine()).withClusterIds(response.body()))
+                : response;
+    }
+
+    private static void resolveNetworks(JsonObject container, NetworkResolver resolver) throws IOException {
+        resolveField(JsonFields.object(container, "HostConfig"), "NetworkMode", resolver);
+        JsonObject networking = JsonFields.object(container, "NetworkingConfig");
+        if (networking.get("EndpointsConfig") instanceof JsonObject endpoints) {
+            JsonObject resolved = new JsonObject();
+            for (Map.Entry<String, JsonElement> endpoint : endpoints.entrySet()) {
+                if (endpoint.getValue() instanceof JsonObject settings) {
+                    resolveEndpoint(settings, resolver);
+                }
+                resolved.add(resolver.attach(endpoint.getKey()), endpoint.getValue());
+            }
+            networking.add("EndpointsConfig", resolved);
+        }
+    }
+
+    /** Clients that recreate a container send back the settings that they inspected, with the cluster's id. */
+    static void resolveEndpoint(JsonObject settings, NetworkResolver resolver) throws IOException {
+        String id = JsonFields.string(settings, NETWORK_ID);
+        if (!resolver.attach(id).equals(id)) {
+            settings.remove(NETWORK_ID);
+        }
+    }
+
+    private static void resolveField(JsonObject object, String field, NetworkResolver resolver) throws IOException {
+        String reference = JsonFields.string(object, field);
+        String name = resolver.attach(reference);
+        if (!name.equals(reference)) {
+            object.addProperty(field, name);
+        }
+    }
+
+    /** Gives a container that mounts the engine's socket the proxy's socket instead. */
+    static void replaceSocketMounts(JsonObject container, Supplier<Path> socket) {
+        JsonObject host = JsonFields.object(container, "HostConfig");
+        if (host.get("Binds") instanceof JsonArray binds) {
+            for (int i = 0; i < binds.size(); i++) {
+                String[] bind =
+                        binds.get(i) instanceof JsonPrimitive text ? text.getAsString().split(":", 2) : new String[0];
+                if (bind.length > 1 && EngineSocket.isMeant(bind[0])) {
+                    binds.set(i, new JsonPrimitive(socket.get() + ":" + bind[1]));
+                }
+            }
+        }
+        for (JsonObject mount : JsonFields.objects(host, "Mounts")) {
+            if (JsonFields.string(mount, "Type").equals("bind")
+                    && EngineSocket.isMeant(JsonFields.string(mount, "Source"))) {
+                mount.addProperty("Source", socket.get().toString());
+            }
+        }
+    }
+}

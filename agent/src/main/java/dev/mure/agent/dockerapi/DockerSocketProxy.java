@@ -1,0 +1,172 @@
+package dev.mure.agent.dockerapi;
+
+import dev.mure.agent.traffic.connections.Passages;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.EpollDomainSocketChannel;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Accepts Docker clients at the node's socket, and serves each on a virtual thread. The transport is epoll: Netty's NIO
+ * domain sockets lack half-close, and delete the socket's file when they close.
+ */
+public final class DockerSocketProxy implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(DockerSocketProxy.class);
+
+    /** Each has up to two more connections, to the engine and the manager. */
+    private static final int MAX_CLIENTS = 4_096;
+    private static final Duration ACCEPT_BACKOFF = Duration.ofSeconds(1);
+
+    private final DockerSocket socket;
+    private final Optional<Path> engine;
+    private final Path dataDir;
+    private final Timeouts timeouts;
+    private final Passages slots = new Passages(MAX_CLIENTS);
+    private final Set<ClientConnection> clients = ConcurrentHashMap.newKeySet();
+    private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1,
+            new DefaultThreadFactory("docker-socket", true), EpollIoHandler.newFactory());
+    private Optional<EpollServerDomainSocketChannel> listener = Optional.empty();
+
+    /**
+     * Accepts no clients yet.
+     *
+     * @param engine the engine's socket; empty if this node has none
+     * @param dataDir the data directory, in which the node's manager has its socket
+     */
+    public DockerSocketProxy(DockerSocket socket, Optional<Path> engine, Path dataDir) {
+        this(socket, engine, dataDir, Timeouts.DEFAULT);
+    }
+
+    DockerSocketProxy(DockerSocket socket, Optional<Path> engine, Path dataDir, Timeouts timeouts) {
+        this.socket = socket;
+        this.engine = engine;
+        this.dataDir = dataDir;
+        this.timeouts = timeouts;
+    }
+
+    /**
+     * Starts accepting everyone who may use the engine's socket.
+     *
+     * @param address the node's HOST:PORT for other agents
+     * @param managers the addresses of all known managers
+     */
+    public void start(String nodeId, Supplier<String> address, Supplier<List<String>> managers,
+            OverlayNetworks overlays) {
+        LocalNode node = new LocalNode(dataDir, nodeId, address, managers);
+        engine.ifPresent(this::copyPermissions);
+        EpollServerDomainSocketChannel channel;
+        try {
+            channel = socket.newListener();
+        } catch (IOException e) {
+            log.warn("Cannot listen on Docker socket {}: {}", socket.path(), e.getMessage());
+            return;
+        }
+        channel.config().setAutoRead(false);
+        channel.pipeline()
+                .addLast(new Acceptor(new Backends(loop, Backend.engine(loop, engine), node, overlays, timeouts)));
+        loop.register(channel).syncUninterruptibly();
+        channel.config().setAutoRead(true);
+        listener = Optional.of(channel);
+        log.info("Serving Docker's API at {}", socket.path());
+    }
+
+    private void copyPermissions(Path engineSocket) {
+        try {
+            var wanted = Files.getFileAttributeView(engineSocket, PosixFileAttributeView.class).readAttributes();
+            var own = Files.getFileAttributeView(socket.path(), PosixFileAttributeView.class);
+            own.setGroup(wanted.group());
+            own.setPermissions(wanted.permissions());
+        } catch (IOException e) {
+            log.warn("Only root may use {} until the agent is started again: {} is not there", socket.path(),
+                    engineSocket);
+        }
+    }
+
+    private final class Acceptor extends ChannelInboundHandlerAdapter {
+
+        private final Backends backends;
+
+        Acceptor(Backends backends) {
+            this.backends = backends;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object accepted) {
+            EpollDomainSocketChannel channel = (EpollDomainSocketChannel) accepted;
+            BlockingChannel blocking = new BlockingChannel(channel, new HttpResponseEncoder(), new RequestDecoder());
+            var _ = loop.register(channel);
+            if (!slots.begin()) {
+                blocking.close();
+                return;
+            }
+            slots.found();
+            ClientConnection client = new ClientConnection(blocking);
+            clients.add(client);
+            Thread thread = Thread.ofVirtual().name("docker-client").start(() -> serve(client, blocking));
+            var _ = blocking.disconnected().thenRun(thread::interrupt);
+        }
+
+        private void serve(ClientConnection client, BlockingChannel channel) {
+            try (channel; var dispatcher = new RequestDispatcher(client, backends, socket::forContainer)) {
+                dispatcher.run();
+            } catch (IOException e) {
+                log.debug("Docker client disconnected", e);
+            } finally {
+                clients.remove(client);
+                slots.end();
+            }
+        }
+
+        /** Without the pause, a process that is out of descriptors would retry the waiting client in a busy loop. */
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            log.warn("Cannot accept a client at {}: {}", socket.path(), cause.getMessage());
+            context.channel().config().setAutoRead(false);
+            var _ = loop.schedule(() -> context.channel().config().setAutoRead(true), ACCEPT_BACKOFF.toMillis(),
+                    TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** The number of connected clients. */
+    int clientCount() {
+        return slots.open();
+    }
+
+    /**
+     * Stops accepting; new clients wait in the socket's backlog for the next agent. Requests in progress continue, but
+     * idle connections and event streams are closed.
+     */
+    @Override
+    public void close() {
+        listener.ifPresent(channel -> channel.close().awaitUninterruptibly());
+        clients.forEach(ClientConnection::shutDown);
+    }
+
+    /** Waits for the remaining clients to finish, then disconnects them. */
+    public void awaitTermination(Duration timeout) throws InterruptedException {
+        try {
+            slots.awaitEnd(timeout);
+        } finally {
+            var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        }
+    }
+}

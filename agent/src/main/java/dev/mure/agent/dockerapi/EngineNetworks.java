@@ -1,0 +1,109 @@
+package dev.mure.agent.dockerapi;
+
+import com.google.gson.JsonObject;
+import dev.mure.agent.network.NodeNetworks;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * The engine's networks at one moment. Some are bridges that the agent created for overlay networks: clients know
+ * those by the cluster's id, and the engine by an id of its own.
+ */
+record EngineNetworks(List<EngineNetwork> all) {
+
+    private static final Pattern ENGINE_ID = Pattern.compile("[0-9a-f]{64}");
+
+    /** A network as the engine describes it. */
+    record EngineNetwork(JsonObject json) {
+
+        String id() {
+            return JsonFields.string(json, "Id");
+        }
+
+        String name() {
+            return JsonFields.string(json, "Name");
+        }
+
+        /** The id of the overlay network that this bridge belongs to; empty for any other network. */
+        String clusterId() {
+            return JsonFields.string(JsonFields.object(json, "Labels"), NodeNetworks.LABEL);
+        }
+
+        boolean isBridgeOfOverlay() {
+            return !clusterId().isEmpty();
+        }
+
+        /** False for the agent's bridges, and for the networks of a swarm that the engine itself is in. */
+        boolean isLocal() {
+            return !isBridgeOfOverlay() && !isSwarmScoped(json);
+        }
+
+        /** True for the networks that every engine has and that services may use. */
+        boolean isPredefined() {
+            return name().equals("host") || name().equals("bridge");
+        }
+
+        boolean isNamedBy(String reference) {
+            return name().equals(reference) || id().equals(reference);
+        }
+    }
+
+    static EngineNetworks list(Backend engine) throws ApiException {
+        return of(engine.call(Request.get("/networks")).orThrow());
+    }
+
+    static EngineNetworks of(Response list) {
+        return new EngineNetworks(JsonFields.objects(list.json()).stream().map(EngineNetwork::new).toList());
+    }
+
+    /** @param network a description, or a request to create one */
+    static boolean isSwarmScoped(JsonObject network) {
+        return JsonFields.string(network, "Driver").equals("overlay")
+                || JsonFields.string(network, "Scope").equals("swarm");
+    }
+
+    /** Whether a JSON text has the field with an id of an engine as its value. */
+    static boolean mentionsId(String text, String field) {
+        return Pattern.compile("\"" + field + "\"\\s*:\\s*\"" + ENGINE_ID + "\"").matcher(text).find();
+    }
+
+    List<EngineNetwork> bridges() {
+        return all.stream().filter(EngineNetwork::isBridgeOfOverlay).toList();
+    }
+
+    Optional<EngineNetwork> bridgeOf(String clusterId) {
+        return bridges().stream().filter(bridge -> bridge.clusterId().equals(clusterId)).findFirst();
+    }
+
+    /** The cluster's ids of the overlay networks, by the ids of their bridges. */
+    Map<String, String> clusterIds() {
+        return bridges().stream().collect(Collectors.toMap(EngineNetwork::id, EngineNetwork::clusterId));
+    }
+
+    /** Replaces the ids of bridges in a response. They are unique, so the rest of the text stays as it is. */
+    String withClusterIds(String text) {
+        Map<String, String> ids = clusterIds();
+        return ENGINE_ID.matcher(text)
+                .replaceAll(id -> Matcher.quoteReplacement(ids.getOrDefault(id.group(), id.group())));
+    }
+
+    /** The name of the predefined network with this id, which differs on each node; any other reference unchanged. */
+    String predefinedName(String reference) {
+        return all.stream().filter(network -> network.isPredefined() && network.id().equals(reference))
+                .map(EngineNetwork::name).findFirst().orElse(reference);
+    }
+
+    /** Extends a {@code network} filter by the bridges of the overlay networks whose ids it has. */
+    Request withBridgesInFilter(Request request) throws ApiException {
+        Filters filters = Filters.of(request);
+        List<String> ids = bridges().stream()
+                .filter(bridge -> filters.get("network").stream().anyMatch(bridge.clusterId()::startsWith))
+                .map(EngineNetwork::id)
+                .toList();
+        return ids.isEmpty() ? request : filters.plus("network", ids).applyTo(request);
+    }
+}

@@ -1,0 +1,208 @@
+package dev.mure.agent.dockerapi;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.mure.agent.dockerapi.EngineNetworks.EngineNetwork;
+import dev.mure.node.docker.OverlayDescription;
+import dev.mure.v1.MeshNetwork;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Serves {@code /networks}. The engine has the local networks and the manager the overlay networks; a worker describes
+ * those from the agent's state. The bridge that implements an overlay network on this node is never shown.
+ */
+final class NetworkHandler {
+
+    private static final String NETWORKS = "networks";
+
+    private final Backends backends;
+    private final Backend engine;
+
+    NetworkHandler(Backends backends) {
+        this.backends = backends;
+        this.engine = backends.engine();
+    }
+
+    Response list(Request request) throws ApiException {
+        Response response = engine.call(request).orThrow();
+        JsonArray all = new JsonArray();
+        EngineNetworks.of(response).all().stream().filter(EngineNetwork::isLocal)
+                .forEach(network -> all.add(network.json()));
+        Filters filters = Filters.of(request);
+        if (filters.allows("scope", OverlayDescription.SCOPE::equals)
+                && filters.allows("driver", OverlayDescription.DRIVER::equals)
+                && filters.allows("type", "custom"::equals)) {
+            (backends.node().isManager()
+                    ? JsonFields.objects(backends.managerForMerge().call(request).orThrow().json())
+                    : listOnWorker(filters)).forEach(all::add);
+        }
+        return response.withJson(all);
+    }
+
+    /** A worker cannot know whether a network is used elsewhere, so none counts as dangling. */
+    private List<JsonObject> listOnWorker(Filters filters) throws ApiException {
+        return OverlayViews.onWorker(backends.overlays().mesh(), EngineNetworks.list(engine)).stream()
+                .map(OverlayViews::describe)
+                .filter(network -> OverlayViews.matches(network, filters)
+                        && filters.allows("dangling", Set.of("0", "false")::contains))
+                .toList();
+    }
+
+    Response inspect(Request request) throws ApiException {
+        String scope = request.query("scope").orElse("");
+        Optional<EngineNetwork> found = lookUp(request);
+        if (isLocal(request, found) && !scope.equals(OverlayDescription.SCOPE)) {
+            return engine.call(request);
+        }
+        if (scope.equals("local")) {
+            return found.filter(EngineNetwork::isLocal).isPresent() ? engine.call(request) : notFound(request);
+        }
+        Response response = backends.node().isManager() ? callManager(request, found) : inspectOnWorker(request, found);
+        if (response.isSuccess()) {
+            return response.withJson(withLocalState(response.json().getAsJsonObject()));
+        }
+        return response.isNotFound() && scope.isEmpty() && found.filter(EngineNetwork::isLocal).isPresent()
+                ? engine.call(request)
+                : response;
+    }
+
+    private Response inspectOnWorker(Request request, Optional<EngineNetwork> found) throws ApiException {
+        List<MeshNetwork> shown = OverlayViews.onWorker(backends.overlays().mesh(), EngineNetworks.list(engine));
+        return OverlayNetworks.find(shown, reference(request))
+                .or(() -> found.flatMap(bridge -> OverlayNetworks.find(shown, bridge.clusterId())))
+                .map(network -> Response.json(HttpResponseStatus.OK, OverlayViews.describe(network)))
+                .orElseGet(() -> notFound(request));
+    }
+
+    /** Adds the containers of this node and the peers, as a swarm does on a node with containers in the network. */
+    private JsonObject withLocalState(JsonObject network) {
+        try {
+            Optional<EngineNetwork> bridge = EngineNetworks.list(engine).bridgeOf(JsonFields.string(network, "Id"));
+            if (bridge.isPresent()) {
+                // Lists omit the containers.
+                JsonObject details =
+                        engine.call(Request.get("/networks/" + bridge.get().id())).orThrow().json().getAsJsonObject();
+                JsonObject containers = JsonFields.object(details, "Containers");
+                if (!containers.isEmpty()) {
+                    network.add("Containers", containers);
+                    backends.overlays().mesh().ifPresent(mesh -> network.add("Peers", OverlayViews.peers(mesh)));
+                }
+            }
+            return network;
+        } catch (ApiException e) {
+            return network; // Swarm commands work without an engine.
+        }
+    }
+
+    Response create(Request request) throws IOException {
+        if (JsonFields.parseObject(request.text()).filter(EngineNetworks::isSwarmScoped).isEmpty()) {
+            return engine.call(request);
+        }
+        Response response = backends.manager().call(request).orThrow();
+        // Otherwise the name could still resolve to a network that was removed just before.
+        var _ = backends.overlays().await(JsonFields.string(response.json().getAsJsonObject(), "Id"),
+                backends.timeouts().propagation());
+        return response;
+    }
+
+    Response remove(Request request) throws ApiException {
+        Optional<EngineNetwork> found = lookUp(request);
+        if (isLocal(request, found)) {
+            return engine.call(request);
+        }
+        boolean isBridge = found.filter(EngineNetwork::isBridgeOfOverlay).isPresent();
+        if (backends.node().isManager()) {
+            Response response = callManager(request, found);
+            return response.isNotFound() && found.isPresent() && !isBridge ? engine.call(request) : response;
+        }
+        if (isBridge || backends.overlays().mesh()
+                .flatMap(mesh -> OverlayNetworks.find(mesh.getNetworksList(), reference(request))).isPresent()) {
+            throw ApiException.unavailable(backends.node().whyNoManager());
+        }
+        return engine.call(request);
+    }
+
+    Response connect(Request request) throws IOException {
+        NetworkResolver resolver = new NetworkResolver(backends);
+        Request translated = request.withPath(NETWORKS, resolver.attach(reference(request)), "connect");
+        Optional<JsonObject> body = JsonFields.parseObject(request.text());
+        if (body.isPresent()) {
+            ContainerHandler.resolveEndpoint(JsonFields.object(body.get(), "EndpointConfig"), resolver);
+            translated = translated.withText(body.get().toString());
+        }
+        return engine.call(translated);
+    }
+
+    Response disconnect(Request request) throws ApiException {
+        EngineNetworks networks = EngineNetworks.list(engine);
+        String reference = reference(request);
+        if (networks.all().stream().anyMatch(network -> network.isNamedBy(reference))) {
+            return engine.call(request);
+        }
+        return engine.call(OverlayNetworks.find(OverlayViews.of(networks), reference)
+                .map(bridge -> request.withPath(NETWORKS, bridge.getName(), "disconnect"))
+                .orElse(request));
+    }
+
+    /** Clients put the ids that they find in the list of networks into a service's spec. */
+    Request namePredefinedNetworks(Request service) {
+        if (!EngineNetworks.mentionsId(service.text(), "Target")) {
+            return service;
+        }
+        Optional<JsonObject> spec = JsonFields.parseObject(service.text());
+        try {
+            EngineNetworks networks = EngineNetworks.list(engine.withTimeout(backends.timeouts().merge()));
+            spec.stream().flatMap(top -> List.of(top, JsonFields.object(top, "TaskTemplate")).stream())
+                    .flatMap(holder -> JsonFields.objects(holder, "Networks").stream())
+                    .forEach(attachment -> attachment.addProperty("Target",
+                            networks.predefinedName(JsonFields.string(attachment, "Target"))));
+        } catch (ApiException e) {
+            return service; // The manager reports the unknown network.
+        }
+        return spec.map(changed -> service.withText(changed.toString())).orElse(service);
+    }
+
+    /** The engine's network of that name, id or id prefix. Empty also if the engine is down. */
+    private Optional<EngineNetwork> lookUp(Request request) {
+        try {
+            Response response = engine.withTimeout(backends.timeouts().merge())
+                    .call(Request.get("/").withPath(NETWORKS, reference(request)));
+            return JsonFields.parseObject(response.orThrow().body()).map(EngineNetwork::new);
+        } catch (ApiException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** A prefix does not decide it: an overlay network's name may look like the start of a local network's id. */
+    private static boolean isLocal(Request request, Optional<EngineNetwork> found) {
+        return found.filter(network -> network.isLocal() && network.isNamedBy(reference(request))).isPresent();
+    }
+
+    /** Tries the client's reference first: a bridge of that name may be left over from a removed network. */
+    private Response callManager(Request request, Optional<EngineNetwork> found) throws ApiException {
+        Response response = backends.manager().call(request);
+        if (!response.isNotFound() || found.isEmpty()) {
+            return response;
+        }
+        EngineNetwork network = found.get();
+        if (network.isBridgeOfOverlay()) {
+            Response byId = backends.manager().call(request.withPath(NETWORKS, network.clusterId()));
+            return byId.isNotFound() ? response : byId;
+        }
+        return network.isPredefined() && request.query("scope").isPresent()
+                ? backends.manager().call(request.withPath(NETWORKS, network.name()))
+                : response;
+    }
+
+    private static String reference(Request request) {
+        return request.segments().get(1);
+    }
+
+    private static Response notFound(Request request) {
+        return Response.error(HttpResponseStatus.NOT_FOUND, "network " + reference(request) + " not found");
+    }
+}

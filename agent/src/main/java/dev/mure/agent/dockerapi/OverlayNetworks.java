@@ -1,0 +1,88 @@
+package dev.mure.agent.dockerapi;
+
+import dev.mure.agent.routes.RouteFollower;
+import dev.mure.agent.routes.RouteTable;
+import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.node.Deadline;
+import dev.mure.v1.Mesh;
+import dev.mure.v1.MeshNetwork;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The cluster's networks as the agent last heard of them. Thread-safe. */
+public final class OverlayNetworks implements RouteFollower {
+
+    /** Creates the bridge of a network on this node. */
+    @FunctionalInterface
+    public interface Bridges {
+
+        /** Blocks until containers can attach, and returns the engine's name of the bridge. */
+        String ensure(String networkId, Duration timeout) throws RuntimeFailure, InterruptedException;
+    }
+
+    private final Bridges bridges;
+    private Optional<Mesh> mesh = Optional.empty();
+
+    public OverlayNetworks(Bridges bridges) {
+        this.bridges = bridges;
+    }
+
+    @Override
+    public CompletableFuture<Void> follow(RouteTable routes) {
+        update(routes.mesh());
+        return CompletableFuture.completedFuture(null);
+    }
+
+    synchronized void update(Mesh latest) {
+        mesh = Optional.of(latest);
+        notifyAll();
+    }
+
+    /** Empty until this agent has heard from a manager. */
+    synchronized Optional<Mesh> mesh() {
+        return mesh;
+    }
+
+    /** Looks a network up, and waits for it if it is not known yet. */
+    synchronized Optional<MeshNetwork> await(String reference, Duration timeout) throws IOException {
+        Deadline deadline = Deadline.in(timeout);
+        while (true) {
+            Optional<MeshNetwork> found = mesh.flatMap(known -> find(known.getNetworksList(), reference));
+            if (found.isPresent() || deadline.isOver()) {
+                return found;
+            }
+            try {
+                wait(Math.max(1, deadline.left().toMillis()));
+            } catch (InterruptedException e) {
+                throw BlockingChannel.interrupted();
+            }
+        }
+    }
+
+    /** Matches in Docker's order: the id, the name, then an unambiguous prefix of the id. */
+    static Optional<MeshNetwork> find(List<MeshNetwork> networks, String reference) {
+        return Stream.<Predicate<MeshNetwork>>of(
+                network -> network.getId().equals(reference),
+                network -> network.getName().equals(reference),
+                network -> !reference.isEmpty() && network.getId().startsWith(reference))
+                .map(test -> networks.stream().filter(test).toList())
+                .filter(matches -> matches.size() == 1)
+                .map(List::getFirst)
+                .findFirst();
+    }
+
+    String ensureBridge(MeshNetwork network, Duration timeout) throws IOException {
+        try {
+            return bridges.ensure(network.getId(), timeout);
+        } catch (RuntimeFailure e) {
+            throw ApiException.unavailable("Could not attach to network " + network.getName() + ": " + e.reason());
+        } catch (InterruptedException e) {
+            throw BlockingChannel.interrupted();
+        }
+    }
+}

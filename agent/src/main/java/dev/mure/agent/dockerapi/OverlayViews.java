@@ -1,0 +1,97 @@
+package dev.mure.agent.dockerapi;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.mure.agent.dockerapi.EngineNetworks.EngineNetwork;
+import dev.mure.node.docker.OverlayDescription;
+import dev.mure.node.template.Json;
+import dev.mure.v1.Label;
+import dev.mure.v1.Mesh;
+import dev.mure.v1.MeshNetwork;
+import dev.mure.v1.MeshNode;
+import dev.mure.v1.Network;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+
+/** Describes overlay networks from the agent's own state, in the words of a manager. */
+final class OverlayViews {
+
+    private OverlayViews() {}
+
+    /** The networks that a worker shows: those that have a bridge there, or get one as soon as they are known. */
+    static List<MeshNetwork> onWorker(Optional<Mesh> mesh, EngineNetworks engine) {
+        Set<String> present = Set.copyOf(engine.clusterIds().values());
+        return mesh.map(known -> known.getNetworksList().stream()
+                .filter(network -> network.getNetwork().getAttachable() || present.contains(network.getId()))
+                .toList()).orElseGet(() -> of(engine));
+    }
+
+    /** Reconstructs the networks from their bridges, for an agent that has not heard from a manager yet. */
+    static List<MeshNetwork> of(EngineNetworks engine) {
+        return engine.bridges().stream().map(OverlayViews::of).toList();
+    }
+
+    private static MeshNetwork of(EngineNetwork bridge) {
+        JsonObject pool = JsonFields.objects(JsonFields.object(bridge.json(), "IPAM"), "Config").stream().findFirst()
+                .orElseGet(JsonObject::new);
+        return MeshNetwork.newBuilder()
+                .setId(bridge.clusterId())
+                .setName(bridge.name())
+                .setNetwork(Network.newBuilder()
+                        .setSubnet(JsonFields.string(pool, "Subnet"))
+                        .setAttachable(!JsonFields.string(pool, "IPRange").endsWith("/32")))
+                .build();
+    }
+
+    static JsonObject describe(MeshNetwork network) {
+        Network spec = network.getNetwork();
+        OverlayDescription description = new OverlayDescription(network.getId(), network.getName(),
+                Instant.ofEpochSecond(network.getCreatedAt().getSeconds(), network.getCreatedAt().getNanos()),
+                spec.getSubnet(), spec.getInternal(), spec.getAttachable(), toMap(spec.getOptionsList()),
+                toMap(network.getLabelsList()));
+        return JsonParser.parseString(Json.compact(description.toDocument())).getAsJsonObject();
+    }
+
+    private static Map<String, Object> toMap(List<Label> labels) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        labels.forEach(label -> map.put(label.getKey(), label.getValue()));
+        return map;
+    }
+
+    /** The nodes that take part in overlay networks. */
+    static JsonArray peers(Mesh mesh) {
+        JsonArray peers = new JsonArray();
+        for (MeshNode node : mesh.getNodesList()) {
+            JsonObject peer = new JsonObject();
+            peer.addProperty("Name", node.getNodeId());
+            peer.addProperty("IP", LocalNode.host(node.getAddress()));
+            peers.add(peer);
+        }
+        return peers;
+    }
+
+    /** Applies the filters of {@code docker network ls}, except {@code dangling}. */
+    static boolean matches(JsonObject network, Filters filters) {
+        return filters.allows("id", pattern -> finds(pattern, JsonFields.string(network, "Id")))
+                && filters.allows("name", pattern -> finds(pattern, JsonFields.string(network, "Name")))
+                && filters.matchesAll("label", JsonFields.object(network, "Labels"))
+                && filters.allows("driver", OverlayDescription.DRIVER::equals)
+                && filters.allows("scope", OverlayDescription.SCOPE::equals)
+                && filters.allows("type", "custom"::equals);
+    }
+
+    private static boolean finds(String pattern, String text) {
+        try {
+            return pattern.equals(text) || Pattern.compile(pattern).matcher(text).find();
+        } catch (PatternSyntaxException e) {
+            return false; // As in Docker.
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package dev.mure.agent.dockerapi;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.mure.agent.runtime.docker.EngineSocket;
+import dev.mure.node.docker.ApiVersions;
+import dev.mure.features.MureVersion;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.Comparator;
+import java.util.stream.Stream;
+
+/** Serves {@code /_ping}, {@code /version} and {@code /info}: the engine's responses with the cluster's part added. */
+final class SystemHandler {
+
+    private static final String API_VERSION = "Api-Version";
+    private static final String SWARM = "Swarm";
+    private static final Comparator<String> BY_AGE =
+            Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
+
+    private final Backends backends;
+
+    SystemHandler(Backends backends) {
+        this.backends = backends;
+    }
+
+    /** Succeeds while either backend is down, so that clients go on to use the other one. */
+    Response ping() {
+        HttpHeaders headers;
+        try {
+            headers = backends.engine().withTimeout(backends.timeouts().merge()).call(Request.get("/_ping")).headers();
+        } catch (ApiException e) {
+            headers = new DefaultHttpHeaders().set("Content-Type", "text/plain; charset=utf-8");
+        }
+        headers.set(API_VERSION, commonVersion(headers.get(API_VERSION, ""))).set(SWARM, swarmStatus());
+        return new Response(HttpResponseStatus.OK, headers, "OK");
+    }
+
+    private String swarmStatus() {
+        if (!backends.node().isManager()) {
+            return "active/worker";
+        }
+        String active = "active/manager";
+        try {
+            return backends.manager().withTimeout(backends.timeouts().ping()).call(Request.get("/_ping")).headers()
+                    .get(SWARM, active);
+        } catch (ApiException e) {
+            return active;
+        }
+    }
+
+    /** The newest API version that both the engine and the managers serve. */
+    static String commonVersion(String engine) {
+        return Stream.of(engine, ApiVersions.NEWEST).filter(version -> !version.isEmpty()).min(BY_AGE).orElseThrow();
+    }
+
+    Response version(Request request) throws ApiException {
+        Response response = backends.engine().call(request).orThrow();
+        JsonObject version = response.json().getAsJsonObject();
+        version.addProperty("ApiVersion", commonVersion(JsonFields.string(version, "ApiVersion")));
+        if (version.get("Components") instanceof JsonArray components) {
+            JsonObject mure = new JsonObject();
+            mure.addProperty("Name", EngineSocket.OF_A_NODE);
+            mure.addProperty("Version", MureVersion.OWN);
+            components.add(mure);
+        }
+        return response.withJson(version);
+    }
+
+    Response info(Request request) throws ApiException {
+        Response response = backends.engine().call(request).orThrow();
+        JsonObject info = response.json().getAsJsonObject();
+        info.add(SWARM, backends.node().isManager() ? managerInfo() : agentInfo(false, ""));
+        return response.withJson(info);
+    }
+
+    /** As in a swarm, a manager that fails is still shown as one, with its error. */
+    private JsonObject managerInfo() {
+        try {
+            return JsonFields.object(
+                    backends.managerForMerge().call(Request.get("/info")).orThrow().json().getAsJsonObject(), SWARM);
+        } catch (ApiException e) {
+            return agentInfo(true, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private JsonObject agentInfo(boolean isManager, String error) {
+        LocalNode node = backends.node();
+        JsonArray managers = new JsonArray();
+        for (String address : node.managers().get()) {
+            JsonObject manager = new JsonObject();
+            manager.addProperty("NodeID", "");
+            manager.addProperty("Addr", address);
+            managers.add(manager);
+        }
+        JsonObject swarm = new JsonObject();
+        swarm.addProperty("NodeID", node.id());
+        swarm.addProperty("NodeAddr", LocalNode.host(node.address().get()));
+        swarm.addProperty("LocalNodeState", "active");
+        swarm.addProperty("ControlAvailable", isManager);
+        swarm.addProperty("Error", error);
+        swarm.add("RemoteManagers", managers);
+        return swarm;
+    }
+}

@@ -1,0 +1,89 @@
+package dev.mure.agent.dockerapi;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.netty.channel.unix.Socket;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The handover of the socket between agents that are started by hand, with a real keeper. */
+class DockerSocketTest {
+
+    private static final int NOBODY = 65_534;
+
+    @TempDir
+    private Path directory;
+
+    private Path path;
+    private ProcessHandle keeper;
+
+    @BeforeEach
+    void startKeeper() throws IOException {
+        path = DockerSocket.open(directory, Map.of()).forContainer();
+        keeper = Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> ProcessHandle.current().children()
+                .filter(child -> child.info().arguments().map(List::of).orElse(List.of()).contains(path.toString())
+                        && Files.exists(Path.of("/proc/" + child.pid() + "/fd/3")))
+                .findFirst(), Optional::isPresent).orElseThrow();
+    }
+
+    @AfterEach
+    void stopKeeper() {
+        List<ProcessHandle> sleepers = keeper.descendants().toList();
+        keeper.destroy();
+        sleepers.forEach(ProcessHandle::destroy);
+    }
+
+    @Test
+    void nextAgentAdoptsTheSameFile() throws IOException {
+        Object inode = Files.getAttribute(path, "unix:ino");
+        assertThat(Files.getAttribute(DockerSocket.open(directory, Map.of()).path(), "unix:ino")).isEqualTo(inode);
+        Optional<Socket> adopted = SocketKeeper.adopt(path);
+        assertThat(adopted).isPresent();
+        adopted.get().close();
+    }
+
+    @Test
+    void bindsAgainWhenTheFileWasDeleted() throws IOException {
+        Files.delete(path);
+        assertThat(Files.exists(DockerSocket.open(directory, Map.of()).path())).isTrue();
+    }
+
+    /** The keeper's socket has the same path as text, but the file belongs to another socket. */
+    @Test
+    void refusesASocketThatTheFileDoesNotLeadTo() throws IOException {
+        Files.delete(path);
+        try (ServerSocketChannel other = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            other.bind(UnixDomainSocketAddress.of(path));
+        }
+        assertThat(SocketKeeper.adopt(path)).isEmpty();
+    }
+
+    @Test
+    void refusesASocketOfAnotherUser() throws IOException {
+        assumeTrue("root".equals(System.getProperty("user.name")), "changing owners needs root");
+        Files.setAttribute(Path.of("/proc/" + keeper.pid() + "/fd/3"), "unix:uid", NOBODY);
+        assertThat(SocketKeeper.adopt(path)).isEmpty();
+    }
+
+    @Test
+    void refusesAFileOfAnotherUser() throws IOException {
+        assumeTrue("root".equals(System.getProperty("user.name")), "changing owners needs root");
+        Files.setAttribute(path, "unix:uid", NOBODY, LinkOption.NOFOLLOW_LINKS);
+        assertThat(SocketKeeper.adopt(path)).isEmpty();
+    }
+}

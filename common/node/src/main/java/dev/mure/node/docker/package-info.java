@@ -1,0 +1,5 @@
+/** The parts of Docker's API that managers and agents must serve alike. */
+@NullMarked
+package dev.mure.node.docker;
+
+import org.jspecify.annotations.NullMarked;

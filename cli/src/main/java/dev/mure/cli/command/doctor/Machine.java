@@ -27,6 +27,9 @@ import java.util.regex.Pattern;
  */
 record Machine(Path root) {
     private static final Pattern VERSION = Pattern.compile("\"Version\" *: *\"([^\"]+)\"");
+    private static final Pattern MAJOR = Pattern.compile("v?(\\d{1,4})\\.");
+    /** The major version of {@code integration-tests/newer-engine}; docs/install.md names it too. */
+    private static final int NEWEST_TESTED_ENGINE = 28;
     private static final long LEAST_DISK = 2L << 30;
     private static final int CONNECT_MILLIS = 3_000;
 
@@ -59,7 +62,7 @@ record Machine(Path root) {
             }
             Matcher version = VERSION.matcher(answer.toString(StandardCharsets.UTF_8));
             return version.find()
-                    ? Diagnosis.well("engine", "version " + version.group(1) + " answers at " + socket)
+                    ? engineVersion(version.group(1), socket)
                     : new Diagnosis("engine", "what answers at " + socket + " is no container engine",
                             "'systemctl status docker' says whether the engine runs; end what else listens there");
         } catch (IOException e) {
@@ -68,6 +71,15 @@ record Machine(Path root) {
                     : new Diagnosis("engine", "this user may not open " + socket,
                             "run this as root, as the agent does");
         }
+    }
+
+    /** A newer engine is a note and not a fault: it most likely works. */
+    static Diagnosis engineVersion(String version, Path socket) {
+        Matcher major = MAJOR.matcher(version);
+        boolean untested = major.lookingAt() && Integer.parseInt(major.group(1)) > NEWEST_TESTED_ENGINE;
+        return Diagnosis.well("engine", "version " + version + " answers at " + socket + (untested
+                ? "; it is newer than any that this release was tested with (up to " + NEWEST_TESTED_ENGINE + ")"
+                : ""));
     }
 
     /** Without them the kernel can't hold a task to its limits. */

@@ -18,6 +18,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DoctorTest extends TestWithManager {
 
@@ -80,6 +82,14 @@ class DoctorTest extends TestWithManager {
             assertThat(new Machine(folder).engine(Path.of("/docker.sock")).words())
                     .isEqualTo("what answers at /docker.sock is no container engine");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20.10.24+dfsg1, false", "28.5.2, false", "dev, false", "29.0.0-rc.1, true", "100.1, true"})
+    void saysWhenAnEngineIsNewerThanAnyTested(String version, boolean newer) {
+        Diagnosis diagnosis = Machine.engineVersion(version, Path.of("/docker.sock"));
+        assertThat(diagnosis.isWell()).isTrue();
+        assertThat(diagnosis.words().contains("newer than any that this release was tested with")).isEqualTo(newer);
     }
 
     @Test

@@ -7,9 +7,11 @@ import com.google.gson.JsonPrimitive;
 import dev.mure.v1.Label;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** What JSON may have where a value is expected: null is nothing, as for Go. */
 final class JsonValues {
@@ -76,5 +78,27 @@ final class JsonValues {
             labels.add(Label.newBuilder().setKey(label.getKey()).setValue(value).build());
         }
         return labels;
+    }
+
+    /** Converts an object to maps, lists and plain values. */
+    static Map<String, @Nullable Object> tree(JsonObject object) {
+        Map<String, @Nullable Object> tree = new LinkedHashMap<>();
+        object.asMap().forEach((key, value) -> tree.put(key, plain(value)));
+        return tree;
+    }
+
+    private static @Nullable Object plain(JsonElement json) {
+        return switch (json) {
+            case JsonObject object -> tree(object);
+            case JsonArray array -> {
+                List<@Nullable Object> list = new ArrayList<>();
+                array.forEach(element -> list.add(plain(element)));
+                yield list;
+            }
+            case JsonPrimitive value when value.isString() -> value.getAsString();
+            case JsonPrimitive value when value.isBoolean() -> Boolean.valueOf(value.getAsBoolean());
+            case JsonPrimitive value -> value.getAsNumber();
+            default -> null;
+        };
     }
 }

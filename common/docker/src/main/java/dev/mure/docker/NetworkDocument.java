@@ -6,6 +6,7 @@ import dev.mure.v1.Network;
 import dev.mure.v1.NetworkService;
 import dev.mure.v1.NetworkTask;
 import dev.mure.v1.NetworkView;
+import dev.mure.v1.SentAddressing;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,10 +21,18 @@ public final class NetworkDocument {
 
     /** @param services whether they are in it */
     public static Document of(NetworkView view, boolean services) {
+        return of(view, services, view.getNetwork().getNetwork().getSentAddressing());
+    }
+
+    /** Without the address settings that a client of Docker's sent and that have no effect. */
+    public static Document inEffect(NetworkView view, boolean services) {
+        return of(view, services, SentAddressing.getDefaultInstance());
+    }
+
+    private static Document of(NetworkView view, boolean services, SentAddressing sent) {
         NamedObject object = view.getNetwork();
         Network network = object.getNetwork();
-        // Each node has a gateway of its own.
-        Document range = new Document().put("Subnet", network.getSubnet()).leaveOut("Gateway", "");
+        Document range = range(network.getSubnet(), sent);
         Document document = new Document()
                 .put("Name", object.getName())
                 .put("Id", object.getId())
@@ -45,6 +54,22 @@ public final class NetworkDocument {
         return services
                 ? document.put("Services", services(view.getServicesList()))
                 : document.leaveOut("Services", null);
+    }
+
+    /** Each node has a gateway of its own, so there is none to show unless one was sent. */
+    private static Document range(String subnet, SentAddressing sent) {
+        Document range = new Document().put("Subnet", subnet);
+        if (!sent.getIpRange().isEmpty()) {
+            range.put("IPRange", sent.getIpRange());
+        }
+        if (sent.getGateway().isEmpty()) {
+            range.leaveOut("Gateway", "");
+        } else {
+            range.put("Gateway", sent.getGateway());
+        }
+        return sent.getAuxiliaryAddressesCount() == 0
+                ? range
+                : range.put("AuxiliaryAddresses", Labels.map(sent.getAuxiliaryAddressesList()));
     }
 
     private static Map<String, Object> services(List<NetworkService> services) {

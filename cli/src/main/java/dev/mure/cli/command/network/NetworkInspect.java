@@ -38,7 +38,7 @@ final class NetworkInspect implements Command {
                         .addNetworks(name).setConsistency(StaleReads.consistency(flags)).build(),
                         ListNetworksResponse.getDefaultInstance());
                 StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
-                documents.add(NetworkDocument.of(response.getNetworks(0), flags.isSet("--verbose")));
+                documents.add(NetworkDocument.inEffect(response.getNetworks(0), flags.isSet("--verbose")));
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;

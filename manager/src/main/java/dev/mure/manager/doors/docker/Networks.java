@@ -4,15 +4,19 @@ import dev.mure.docker.DockerText;
 import dev.mure.docker.Fields;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.NetworkDocument;
+import dev.mure.node.AddressRange;
 import dev.mure.node.template.Document;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
+import dev.mure.v1.Label;
 import dev.mure.v1.ListNetworksRequest;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.RemoveNetworkRequest;
+import dev.mure.v1.SentAddressing;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -118,6 +122,7 @@ final class Networks {
                 .addAllOptions(fields.labels("Options"));
         if (!ranges.isEmpty()) {
             network.setSubnet(ranges.getFirst().text("Subnet"));
+            addressing(ranges.getFirst()).ifPresent(network::setSentAddressing);
         }
         CreateNetworkResponse created = request.call(ControlGrpc.getCreateNetworkMethod(),
                 CreateNetworkRequest.newBuilder()
@@ -131,6 +136,36 @@ final class Networks {
                 new Document().put("Id", created.getId()).put("Warning", String.join("; ", warnings)));
     }
 
+    /** The settings are kept only to be returned. Clients fail to read a list of networks in which one of them is no address. */
+    private static Optional<SentAddressing> addressing(Fields range) throws DockerFault, InvalidFieldException {
+        SentAddressing sent = SentAddressing.newBuilder()
+                .setGateway(range.text("Gateway"))
+                .setIpRange(range.text("IPRange"))
+                .addAllAuxiliaryAddresses(range.labels("AuxiliaryAddresses"))
+                .build();
+        if (!sent.getGateway().isEmpty()) {
+            requireInSubnet(range, "Gateway", sent.getGateway(), "/32");
+        }
+        if (!sent.getIpRange().isEmpty()) {
+            requireInSubnet(range, "IPRange", sent.getIpRange(), "");
+        }
+        for (Label address : sent.getAuxiliaryAddressesList()) {
+            requireInSubnet(range, "AuxiliaryAddresses", address.getValue(), "/32");
+        }
+        return Optional.of(sent).filter(_ -> !sent.equals(SentAddressing.getDefaultInstance()));
+    }
+
+    private static void requireInSubnet(Fields range, String field, String value, String prefix)
+            throws DockerFault, InvalidFieldException {
+        Optional<AddressRange> subnet = AddressRange.parse(range.text("Subnet"));
+        Optional<AddressRange> part = AddressRange.parse(value + prefix)
+                .filter(parsed -> parsed.toString().equals(value + prefix));
+        if (subnet.isEmpty() || part.isEmpty() || !subnet.get().contains(part.get())) {
+            throw new DockerFault(400, "IPAM.Config." + field + ": " + SpecValidation.quoted(value)
+                    + " is no part of the subnet: give a Subnet that contains it, or leave it out");
+        }
+    }
+
     private static List<String> ignoredOptions(Fields fields) throws InvalidFieldException {
         List<String> warnings = new ArrayList<>();
         if (fields.isTrue("EnableIPv6")) {
@@ -140,6 +175,9 @@ final class Networks {
             warnings.add("IPAM.Driver is ignored: the managers assign all addresses");
         }
         for (Fields range : fields.object("IPAM").objects("Config")) {
+            if (!range.text("Gateway").isEmpty()) {
+                warnings.add("Gateway is ignored: each node has a gateway of its own");
+            }
             if (!range.text("IPRange").isEmpty()) {
                 warnings.add("IPRange is ignored: tasks get addresses from the whole subnet");
             }

@@ -4,6 +4,7 @@ import com.google.protobuf.Duration;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.Fields;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.SwarmSettings;
 import dev.mure.node.template.Document;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
@@ -15,13 +16,10 @@ import dev.mure.v1.GetRootRequest;
 import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetUnlockKeyRequest;
 import dev.mure.v1.RootView;
-import dev.mure.v1.RotateJoinTokenRequest;
-import dev.mure.v1.RotateUnlockKeyRequest;
-import dev.mure.v1.SetAutolockRequest;
-import dev.mure.v1.SetCertificateLifetimeRequest;
-import dev.mure.v1.SetTaskHistoryLimitRequest;
+import dev.mure.v1.SwarmUpdate;
+import dev.mure.v1.UpdateSwarmRequest;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 
 /** {@code docker swarm}: what is asked of one that is there. Who joins or leaves does so with {@code mure swarm}. */
 final class Swarm {
@@ -71,22 +69,23 @@ final class Swarm {
 
     /** What everybody may know of it. */
     static Document document(DockerRequest request) throws DockerFault {
-        GetClusterResponse state =
-                request.call(ControlGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance());
+        GetClusterResponse state = request.call(ControlGrpc.getGetClusterMethod(),
+                GetClusterRequest.newBuilder().setForDocker(true).build());
         Cluster cluster = state.getCluster();
-        Duration lifetime = request
-                .call(ControlGrpc.getGetSwarmStatusMethod(),
-                        GetSwarmStatusRequest.newBuilder().setOwnView(true).build())
-                .getCertificateLifetime();
+        // The status knows the default, but may lag behind an update.
+        Duration lifetime = cluster.hasCertificateLifetime()
+                ? cluster.getCertificateLifetime()
+                : request.call(ControlGrpc.getGetSwarmStatusMethod(),
+                        GetSwarmStatusRequest.newBuilder().setOwnView(true).build()).getCertificateLifetime();
         RootView root = root(request);
         return new Document()
                 .put("ID", cluster.getId())
                 .put("Version", new Document().put("Index", cluster.getMeta().getVersion()))
                 .put("CreatedAt", DockerText.of(cluster.getMeta().getCreatedAt()))
                 .put("UpdatedAt", DockerText.of(cluster.getMeta().getUpdatedAt()))
-                .put("Spec", new Document()
+                .put("Spec", SwarmSettings.into(new Document()
                         .put("Name", "default")
-                        .put("Labels", Map.of())
+                        .put("Labels", new Document())
                         .put("Orchestration",
                                 new Document().put("TaskHistoryRetentionLimit", cluster.getTaskHistoryLimit()))
                         .put("Raft", new Document().put("ElectionTick", 10).put("HeartbeatTick", 1))
@@ -95,7 +94,8 @@ final class Swarm {
                         .put("CAConfig",
                                 new Document().put("NodeCertExpiry", DockerText.of(lifetime)))
                         .put("TaskDefaults", new Document())
-                        .put("EncryptionConfig", new Document().put("AutoLockManagers", state.getAutolock())))
+                        .put("EncryptionConfig", new Document().put("AutoLockManagers", state.getAutolock())),
+                        cluster.getSentSettings()))
                 .put("TLSInfo", TlsInfo.of(root))
                 .put("RootRotationInProgress", root.getReplacing())
                 .put("DefaultAddrPool", null)
@@ -109,58 +109,39 @@ final class Swarm {
 
     private DockerAnswer update(DockerRequest request) throws DockerFault, InvalidFieldException {
         Fields spec = request.fields();
-        Cluster cluster =
-                request.call(ControlGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance()).getCluster();
-        if (request.query().containsKey("version") && request.version("swarm") != cluster.getMeta().getVersion()) {
-            throw new DockerFault(500, "rpc error: code = Unknown desc = update out of sequence");
+        SwarmUpdate.Builder update = SwarmUpdate.newBuilder()
+                .setSentSettings(SwarmSettings.of(spec.json()))
+                .setRotateWorkerToken(request.asksFor("rotateWorkerToken"))
+                .setRotateManagerToken(request.asksFor("rotateManagerToken"))
+                .setRotateUnlockKey(request.asksFor("rotateManagerUnlockKey"));
+        if (request.query().containsKey("version")) {
+            update.setVersion(request.version("swarm"));
+        }
+        if (!Set.of("", "default").contains(spec.text("Name"))) {
+            throw new DockerFault(400, "swarm spec must be named \"default\"");
         }
         Fields orchestration = spec.object("Orchestration");
-        long history = orchestration.has("TaskHistoryRetentionLimit")
-                ? orchestration.number("TaskHistoryRetentionLimit")
-                : cluster.getTaskHistoryLimit();
-        if (!spec.object("CAConfig").objects("ExternalCAs").isEmpty()) {
+        if (orchestration.has("TaskHistoryRetentionLimit")) {
+            update.setTaskHistoryLimit(
+                    Math.clamp(orchestration.number("TaskHistoryRetentionLimit"), 0, Integer.MAX_VALUE));
+        }
+        Fields authority = spec.object("CAConfig");
+        if (!authority.objects("ExternalCAs").isEmpty() || !authority.text("SigningCACert").isEmpty()) {
             throw new DockerFault(501, "managers sign certificates themselves: for a root of your own use"
                     + " 'mure swarm ca --rotate --ca-cert FILE --ca-key FILE'");
         }
-        if (spec.object("CAConfig").number("ForceRotate") > 0) {
+        if (authority.number("ForceRotate") > 0) {
             throw new DockerFault(501, "another root certificate: use 'mure swarm ca --rotate'");
         }
-        long lifetime = spec.object("CAConfig").number("NodeCertExpiry");
-        boolean autolock = spec.object("EncryptionConfig").isTrue("AutoLockManagers");
-        // All of the request is read by now, so nothing is changed by half of one.
-        if (history != cluster.getTaskHistoryLimit()) {
-            request.call(ControlGrpc.getSetTaskHistoryLimitMethod(), SetTaskHistoryLimitRequest.newBuilder()
-                    .setRequest(requests.id())
-                    .setLimit(Math.clamp(history, Integer.MIN_VALUE, Integer.MAX_VALUE))
-                    .build());
-        }
-        if (request.asksFor("rotateWorkerToken")) {
-            rotateToken(request, CertificateRole.CERTIFICATE_ROLE_WORKER);
-        }
-        if (request.asksFor("rotateManagerToken")) {
-            rotateToken(request, CertificateRole.CERTIFICATE_ROLE_MANAGER);
-        }
-        if (request.asksFor("rotateManagerUnlockKey")) {
-            request.call(ControlGrpc.getRotateUnlockKeyMethod(),
-                    RotateUnlockKeyRequest.newBuilder().setRequest(requests.id()).build());
-        }
+        long lifetime = authority.number("NodeCertExpiry");
         if (lifetime > 0) {
-            request.call(ControlGrpc.getSetCertificateLifetimeMethod(), SetCertificateLifetimeRequest.newBuilder()
-                    .setRequest(requests.id())
-                    .setLifetime(DockerText.of(java.time.Duration.ofNanos(lifetime)))
-                    .build());
+            update.setCertificateLifetime(DockerText.of(java.time.Duration.ofNanos(lifetime)));
         }
         if (spec.has("EncryptionConfig")) {
-            request.call(ControlGrpc.getSetAutolockMethod(), SetAutolockRequest.newBuilder()
-                    .setRequest(requests.id())
-                    .setEnabled(autolock)
-                    .build());
+            update.setAutolock(spec.object("EncryptionConfig").isTrue("AutoLockManagers"));
         }
+        request.call(ControlGrpc.getUpdateSwarmMethod(),
+                UpdateSwarmRequest.newBuilder().setRequest(requests.id()).setSwarmUpdate(update).build());
         return DockerAnswer.nothing(200);
-    }
-
-    private void rotateToken(DockerRequest request, CertificateRole role) throws DockerFault {
-        request.call(ControlGrpc.getRotateJoinTokenMethod(),
-                RotateJoinTokenRequest.newBuilder().setRequest(requests.id()).setRole(role).build());
     }
 }

@@ -3,7 +3,6 @@ package dev.mure.manager.doors.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.features.FeatureLevel;
@@ -43,21 +42,6 @@ class DockerDoorTest extends OpenDoor {
               "Placement":{"Platforms":[{"Architecture":"amd64","OS":"linux"}]},"ForceUpdate":0,"Runtime":"container"},
              "Mode":{"replicated":{"Replicas":2}},"UpdateConfig":{"Parallelism":1,"Order":"","Delay":10000000000},
              "EndpointSpec":{"Ports":[{"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,"PublishMode":"ingress"}]}}""";
-
-    private RawHttp.Whole send(String method, String path, String body) throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
-            client.send(method, path, body.isEmpty() ? "" : "application/json", utf8(body));
-            RawHttp.Head head = client.head();
-            return new RawHttp.Whole(head.status(), head.headers(), client.body(head));
-        }
-    }
-
-    private JsonElement get(String path) throws IOException {
-        RawHttp.Whole answer = send("GET", path, "");
-        assertThat(answer.status()).as(answer.text()).isEqualTo(200);
-        assertThat(answer.headers()).containsEntry("content-type", "application/json");
-        return JsonParser.parseString(answer.text());
-    }
 
     @Test
     void saysWhatItSpeaks() throws IOException {

@@ -1,5 +1,9 @@
 package dev.mure.manager.doors.http;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
 import dev.mure.manager.doors.api.FakeManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
@@ -109,6 +113,21 @@ abstract class OpenDoor {
 
     RawHttp as(TestOperator operator) throws IOException {
         return new RawHttp(tcp(), operator.jdk());
+    }
+
+    RawHttp.Whole send(String method, String path, String body) throws IOException {
+        try (RawHttp client = new RawHttp(unix())) {
+            client.send(method, path, body.isEmpty() ? "" : "application/json", utf8(body));
+            RawHttp.Head head = client.head();
+            return new RawHttp.Whole(head.status(), head.headers(), client.body(head));
+        }
+    }
+
+    JsonElement get(String path) throws IOException {
+        RawHttp.Whole answer = send("GET", path, "");
+        assertThat(answer.status()).as(answer.text()).isEqualTo(200);
+        assertThat(answer.headers()).containsEntry("content-type", "application/json");
+        return JsonParser.parseString(answer.text());
     }
 
     String create(String name) throws IOException {

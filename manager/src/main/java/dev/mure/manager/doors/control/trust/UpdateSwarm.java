@@ -29,8 +29,7 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
     public Decided<UpdateSwarmResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
         long version = EncryptionKeys.cluster(pending).getMeta().getVersion();
         if (update.hasVersion() && update.getVersion() != version) {
-            throw new Refusal(Refusal.Kind.CONFLICT, "update out of sequence: the swarm is at version " + version
-                    + ", not " + Long.toUnsignedString(update.getVersion()) + ": read it again and repeat the change");
+            throw new Refusal(Refusal.Kind.CONFLICT, "update out of sequence");
         }
         List<Mutation> mutations = new ArrayList<>();
         ClusterState state = pending;

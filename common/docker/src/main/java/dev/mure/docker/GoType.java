@@ -1,0 +1,147 @@
+package dev.mure.docker;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A type of Docker's API. Normalizes JSON as decoding and encoding it in Go does: keys get their proper case and order, unknown keys and empty
+ * values go, and values of another type are refused. Equal values therefore have equal text.
+ *
+ * @param zero the value that stands for an absent one
+ */
+record GoType(JsonElement zero, Decoder decoder) {
+
+    static final GoType TEXT = new GoType(new JsonPrimitive(""),
+            (json, path) -> new JsonPrimitive(JsonValues.text(json, path)));
+    /** A value of an enum. */
+    static final GoType WORD = new GoType(new JsonPrimitive(""),
+            (json, path) -> new JsonPrimitive(JsonValues.text(json, path).toLowerCase(Locale.ROOT)));
+    static final GoType BYTES = new GoType(new JsonPrimitive(""), GoType::base64);
+    static final GoType FLAG = new GoType(new JsonPrimitive(false),
+            (json, path) -> new JsonPrimitive(JsonValues.truth(json, path)));
+    static final GoType NUMBER = new GoType(new JsonPrimitive(0L),
+            (json, path) -> new JsonPrimitive(JsonValues.number(json, path, Long.MIN_VALUE, Long.MAX_VALUE)));
+    static final GoType UNSIGNED = new GoType(new JsonPrimitive(0L),
+            (json, path) -> new JsonPrimitive(JsonValues.number(json, path, 0, Long.MAX_VALUE)));
+    static final GoType RATIO = new GoType(new JsonPrimitive(0L), GoType::ratio);
+    static final GoType TEXTS = listOf(TEXT);
+    static final GoType LABELS = new GoType(new JsonObject(), GoType::labels);
+
+    /** Normalizes a value that is not null. */
+    interface Decoder {
+        JsonElement decode(JsonElement json, String path) throws InvalidFieldException;
+    }
+
+    /** A field of a struct. */
+    record Field(String name, GoType type, Presence presence, JsonElement ifAbsent) {}
+
+    /** When a field is written. */
+    enum Presence {
+        UNLESS_EMPTY, IF_SET, ALWAYS
+    }
+
+    /** A field that is left out when it is empty. */
+    static Field value(String name, GoType type) {
+        return new Field(name, type, Presence.UNLESS_EMPTY, JsonNull.INSTANCE);
+    }
+
+    /** A field that is written whenever it is set, even to nothing. */
+    static Field pointer(String name, GoType type) {
+        return new Field(name, type, Presence.IF_SET, JsonNull.INSTANCE);
+    }
+
+    /** A field that is written as null when it is not set. */
+    static Field nullable(String name, GoType type) {
+        return new Field(name, type, Presence.ALWAYS, JsonNull.INSTANCE);
+    }
+
+    /** A field that is written even when it is empty. */
+    static Field always(String name, GoType type) {
+        return new Field(name, type, Presence.ALWAYS, type.zero);
+    }
+
+    /** An enum that has a value even when none was sent. */
+    static Field word(String name, String ifAbsent) {
+        return new Field(name, WORD, Presence.ALWAYS, new JsonPrimitive(ifAbsent));
+    }
+
+    /** A number whose absence does not mean 0. */
+    static Field number(String name, long ifAbsent) {
+        return new Field(name, UNSIGNED, Presence.ALWAYS, new JsonPrimitive(ifAbsent));
+    }
+
+    static GoType listOf(GoType element) {
+        return new GoType(new JsonArray(), (json, path) -> {
+            JsonArray list = new JsonArray();
+            for (JsonElement one : JsonValues.array(json, path)) {
+                list.add(element.normalize(one, path));
+            }
+            return list;
+        });
+    }
+
+    static GoType struct(Field... declared) {
+        List<Field> fields = List.of(declared);
+        return new GoType(new JsonObject(), (json, path) -> {
+            Map<String, JsonElement> given = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+            given.putAll(JsonValues.object(json, path).asMap());
+            JsonObject object = new JsonObject();
+            for (Field field : fields) {
+                write(object, field, given.getOrDefault(field.name, JsonNull.INSTANCE),
+                        path.isEmpty() ? field.name : path + '.' + field.name);
+            }
+            return object;
+        });
+    }
+
+    JsonElement normalize(JsonElement json, String path) throws InvalidFieldException {
+        return decoder.decode(json.isJsonNull() ? zero : json, path);
+    }
+
+    private static void write(JsonObject object, Field field, JsonElement given, String path)
+            throws InvalidFieldException {
+        boolean absent = given.isJsonNull() || (field.type.equals(WORD) && given.equals(WORD.zero));
+        JsonElement json = absent ? field.ifAbsent : given;
+        JsonElement value = json.isJsonNull() ? json : field.type.normalize(json, path);
+        boolean written = switch (field.presence) {
+            case UNLESS_EMPTY -> !absent && !value.equals(field.type.zero);
+            case IF_SET -> !absent;
+            case ALWAYS -> true;
+        };
+        if (written) {
+            object.add(field.name, value);
+        }
+    }
+
+    private static JsonElement labels(JsonElement json, String path) throws InvalidFieldException {
+        JsonObject labels = new JsonObject();
+        JsonValues.labels(json, path).forEach(label -> labels.addProperty(label.getKey(), label.getValue()));
+        return labels;
+    }
+
+    private static JsonElement ratio(JsonElement json, String path) throws InvalidFieldException {
+        float ratio = JsonValues.decimal(json, path).floatValue();
+        if (!Float.isFinite(ratio)) {
+            throw new InvalidFieldException(path, "a number from 0 to 1");
+        }
+        return new JsonPrimitive(DockerText.decimal(ratio));
+    }
+
+    /** One value that Go cannot decode would make the whole list of services unreadable for clients. */
+    private static JsonElement base64(JsonElement json, String path) throws InvalidFieldException {
+        try {
+            return new JsonPrimitive(
+                    Base64.getEncoder().encodeToString(Base64.getDecoder().decode(JsonValues.text(json, path))));
+        } catch (IllegalArgumentException e) {
+            throw new InvalidFieldException(path, "base64");
+        }
+    }
+}

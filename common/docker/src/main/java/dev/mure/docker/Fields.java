@@ -11,7 +11,7 @@ import java.util.Map;
 /** An object as clients of Docker's write it: keys in any case, and what is not there is nothing. */
 public record Fields(JsonObject json) {
 
-    private JsonElement get(String name) {
+    JsonElement get(String name) {
         return json.asMap()
                 .entrySet()
                 .stream()

@@ -10,10 +10,10 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.SecretReference;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Specs on their way to clients of Docker's and back. Those read a whole spec, change something and send all of it, without the fields that
@@ -127,20 +127,28 @@ public final class RoundTrip {
             copy(stored, field, sent);
             return;
         }
-        List<Object> before = new ArrayList<>();
-        for (int i = 0; i < shown.getRepeatedFieldCount(field); i++) {
-            before.add(key(shown.getRepeatedField(field, i)));
-        }
         Set<Integer> found = new HashSet<>();
         for (int i = 0; i < sent.getRepeatedFieldCount(field); i++) {
-            int index = before.indexOf(key(sent.getRepeatedField(field, i)));
-            if (index >= 0 && found.add(index) && sent.getRepeatedField(field, i) instanceof Message element) {
+            Object given = sent.getRepeatedField(field, i);
+            int index = IntStream.range(0, shown.getRepeatedFieldCount(field))
+                    .filter(at -> !found.contains(at) && isSame(given, shown.getRepeatedField(field, at)))
+                    .findFirst()
+                    .orElse(-1);
+            if (index >= 0 && found.add(index) && given instanceof Message element) {
                 Message.Builder restored = element.toBuilder();
                 restore(restored, (Message) stored.getRepeatedField(field, index),
                         (Message) shown.getRepeatedField(field, index));
                 sent.setRepeatedField(field, i, restored.build());
             }
         }
+    }
+
+    /** A port whose number Mure chose comes back without it. */
+    private static boolean isSame(Object sent, Object shown) {
+        if (sent instanceof IngressPort port && port.getPublishedPort() == 0 && shown instanceof IngressPort stored) {
+            return port.getProtocol() == stored.getProtocol() && port.getTargetPort() == stored.getTargetPort();
+        }
+        return key(sent).equals(key(shown));
     }
 
     /** By what an element stays the same for users though something in it is changed. */

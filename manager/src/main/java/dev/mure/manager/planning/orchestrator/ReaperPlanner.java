@@ -98,6 +98,7 @@ final class ReaperPlanner implements Planner {
         List<Revision> revisions = List.copyOf(state.revisionsOf(service.getId()));
         Set<Long> needed = new HashSet<>();
         needed.add(service.getRevision());
+        needed.add(service.getPrevious().getRevision());
         state.revisionsOf(service.getId())
                 .stream()
                 .filter(Revision::getStable)

@@ -28,7 +28,7 @@ final class RevisionViews {
         return Page.of(state.revisionsOf(service.getId()).stream(),
                 revision -> new Place(service.getName(), service.getId(), 0, revision.getNumber(), ""),
                 revision -> changed(state, revision)
-                        .setRevision(revision)
+                        .setRevision(revision.toBuilder().clearSentFields())
                         .setCurrent(revision.getNumber() == service.getRevision())
                         .setRollbackTarget(target.filter(number -> number == revision.getNumber()).isPresent())
                         .setRunningTasks(Math.toIntExact(running.getOrDefault(revision.getNumber(), 0L)))

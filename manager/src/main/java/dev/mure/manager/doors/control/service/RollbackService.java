@@ -40,7 +40,9 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
             return stay(pending, service);
         }
         RevisionNeeds.require(pending, service, target);
-        List<Mutation> mutations = Rollback.to(pending, service, target, MESSAGE, nowMillis);
+        Service recorded =
+                service.toBuilder().setPrevious(StoredSpec.previous(pending, service, target.getNumber())).build();
+        List<Mutation> mutations = Rollback.to(pending, recorded, target, MESSAGE, nowMillis);
         return new Decided<>(mutations, Optional.empty(), answer(service, target.getNumber())
                 .setIndex(NextState.index(pending, mutations))
                 .build());

@@ -75,8 +75,9 @@ public final class ServiceCalls implements ControlMethods.Subject {
     private static ServiceView view(ClusterState state, GetServiceRequest request) throws Refusal {
         Service service = Lookup.service(state, request.getService());
         ServiceViews views = new ServiceViews(state);
-        return request.getRevision() == 0
+        ServiceView view = request.getRevision() == 0
                 ? views.service(service)
                 : views.service(service, Lookup.revision(state, service, request.getRevision()));
+        return request.getForDocker() ? views.forDocker(service, view) : view;
     }
 }

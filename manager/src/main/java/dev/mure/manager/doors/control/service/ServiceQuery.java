@@ -16,7 +16,10 @@ public record ServiceQuery(ListServicesRequest request) {
     Page<ServiceView> run(ClusterState state) throws Refusal {
         ServiceViews views = new ServiceViews(state);
         return Page.of(state.services().stream().filter(service -> !service.getRemoved() && matches(service)),
-                service -> Place.of(service.getName(), service.getId()), views::service,
+                service -> Place.of(service.getName(), service.getId()),
+                service -> request.getForDocker()
+                        ? views.forDocker(service, views.service(service))
+                        : views.service(service),
                 new Page.Wanted(request.getPageSize(), request.getPageToken()));
     }
 

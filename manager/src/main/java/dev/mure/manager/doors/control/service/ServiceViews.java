@@ -1,5 +1,6 @@
 package dev.mure.manager.doors.control.service;
 
+import dev.mure.manager.doors.control.SentFields;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TaskFate;
@@ -11,8 +12,12 @@ import dev.mure.manager.planning.explain.TaskTrouble;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cell;
+import dev.mure.v1.DockerServiceView;
+import dev.mure.v1.DockerSpec;
 import dev.mure.v1.Node;
+import dev.mure.v1.PreviousSpec;
 import dev.mure.v1.Revision;
+import dev.mure.v1.SentField;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceSpec;
@@ -71,6 +76,35 @@ public final class ServiceViews {
         ServiceView.Builder view = service(service).toBuilder();
         view.getSpecBuilder().setTask(revision.getTask());
         return view.build();
+    }
+
+    /** The view with what only Docker's API shows. */
+    ServiceView forDocker(Service service, ServiceView view) {
+        Optional<Revision> current = state.currentRevision(service);
+        DockerServiceView.Builder docker = DockerServiceView.newBuilder()
+                .setCurrent(dockerSpec(spec(service), current, SentFields.of(service, current).fields()));
+        PreviousSpec previous = service.getPrevious();
+        if (!service.hasPrevious()) {
+            // Older builds recorded none.
+            Rollback.target(state, service).ifPresent(target -> docker.setPrevious(dockerSpec(
+                    StoredSpec.of(service).setTask(target.getTask()).build(), Optional.of(target), List.of())));
+        } else if (previous.getNextRevision() == service.getRevision()) {
+            state.revision(service.getId(), previous.getRevision()).ifPresent(revision -> docker.setPrevious(dockerSpec(
+                    previous.getSpec().toBuilder()
+                            .setTask(TaskPolicies.with(revision.getTask(), previous.getSpec().getTask())).build(),
+                    Optional.of(revision), previous.getSentFieldsList())));
+            docker.setUpdatedLast(previous.hasUpdatedClockMillis()
+                    && previous.getUpdatedClockMillis() >= view.getRollout().getStartedClockMillis());
+        }
+        return view.toBuilder().setDocker(docker).build();
+    }
+
+    private static DockerSpec dockerSpec(ServiceSpec spec, Optional<Revision> revision, List<SentField> sent) {
+        return DockerSpec.newBuilder()
+                .setSpec(spec)
+                .addAllSentFields(sent)
+                .setImageDigest(revision.map(Revision::getImageDigest).orElse(""))
+                .build();
     }
 
     /** That of the first slot that has any. */

@@ -1,12 +1,18 @@
 package dev.mure.manager.doors.control.service;
 
+import dev.mure.manager.doors.control.SentFields;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.Job;
+import dev.mure.v1.PreviousSpec;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
+import java.util.Optional;
 
 /** Which parts of a spec are stored with the service itself; the task spec is stored with a revision. */
 final class StoredSpec {
@@ -60,5 +66,16 @@ final class StoredSpec {
                             .setTotalCompletions(service.getReplicated().getReplicas()));
         }
         return service.hasGlobal() ? spec.setGlobal(service.getGlobal()) : spec.setReplicated(service.getReplicated());
+    }
+
+    /** Records the spec of a service that is about to change, and the revision that will then be current. */
+    static PreviousSpec.Builder previous(ClusterState state, Service service, long nextRevision) {
+        Optional<Revision> revision = state.currentRevision(service);
+        TaskSpec none = TaskSpec.getDefaultInstance();
+        return PreviousSpec.newBuilder()
+                .setSpec(of(service).setTask(TaskPolicies.with(none, revision.map(Revision::getTask).orElse(none))))
+                .setRevision(service.getRevision())
+                .addAllSentFields(SentFields.of(service, revision).fields())
+                .setNextRevision(nextRevision);
     }
 }

@@ -1,0 +1,212 @@
+package dev.mure.docker;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.mure.node.template.Json;
+import dev.mure.v1.SentField;
+import dev.mure.v1.ServiceSpec;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A service's spec as a swarm returns it. Immutable.
+ *
+ * <p>Mure stores specs complete and sorted, while a swarm returns what was sent. The difference is kept as {@link SentField}s. Each holds only while
+ * the stored spec is unchanged at its path, so whoever changes a service later, by whatever route, need not know about them.
+ */
+public final class SpecJson {
+
+    private static final String TASK = "TaskTemplate";
+    private static final String CONTAINER = "ContainerSpec";
+    private static final String NETWORKS = "Networks";
+    private static final List<String> IMAGE = List.of(TASK, CONTAINER, "Image");
+    private static final List<String> RESOURCES = List.of(TASK, "Resources");
+    /** A swarm completes these when it stores a spec. */
+    private static final Set<List<String>> ALWAYS_COMPLETE = Set.of(List.of("Name"), List.of("Mode"));
+    /** The fields that {@code insertDefaults} fills in, parents first. */
+    private static final List<List<String>> DEFAULTS = List.of(
+            List.of(TASK, CONTAINER, "StopGracePeriod"), List.of(TASK, CONTAINER, "DNSConfig"), RESOURCES,
+            List.of(TASK, "RestartPolicy"), List.of(TASK, "RestartPolicy", "Delay"), List.of(TASK, "Placement"),
+            List.of("UpdateConfig"), List.of("UpdateConfig", "Monitor"),
+            List.of("RollbackConfig"), List.of("RollbackConfig", "Monitor"));
+
+    private final JsonObject json;
+
+    private SpecJson(JsonObject json) {
+        this.json = json;
+    }
+
+    /** The spec in a request's body. */
+    public static SpecJson sent(JsonObject body) throws InvalidFieldException {
+        JsonObject json = ServiceTypes.SPEC.normalize(body, "").getAsJsonObject();
+        // Old clients have the networks beside the task template.
+        JsonElement networks = ServiceTypes.NETWORKS.normalize(new Fields(body).get(NETWORKS), NETWORKS);
+        if (!json.getAsJsonObject(TASK).has(NETWORKS)) {
+            json.getAsJsonObject(TASK).add(NETWORKS, networks);
+        }
+        return normalized(json);
+    }
+
+    /**
+     * A spec of Mure's with everything that Docker can express of it.
+     *
+     * @param slots as for {@link RoundTrip#shown}
+     */
+    public static SpecJson of(ServiceSpec spec, int slots) {
+        String text = Json.compact(ServiceDocument.spec(RoundTrip.shown(spec, slots)));
+        return normalized(JsonParser.parseString(text).getAsJsonObject());
+    }
+
+    private static SpecJson normalized(JsonObject json) {
+        try {
+            return new SpecJson(ServiceTypes.SPEC.normalize(json, "").getAsJsonObject());
+        } catch (InvalidFieldException e) {
+            throw new IllegalArgumentException("json: " + e.getMessage(), e);
+        }
+    }
+
+    /** Whether a field belongs to the task template, and so to a revision. */
+    public static boolean isOfTask(SentField field) {
+        return field.getPathList().indexOf(TASK) == 0;
+    }
+
+    /** Whether a field is the image, which clients send with its digest. */
+    public static boolean isImage(SentField field) {
+        return field.getPathList().equals(IMAGE);
+    }
+
+    /** The fields with which {@link #with} turns this spec into the sent one. */
+    public List<SentField> differencesOf(SpecJson sent) {
+        List<SentField> fields = new ArrayList<>();
+        compare(List.of(), json, sent.json, fields);
+        return List.copyOf(fields);
+    }
+
+    private static void compare(List<String> path, @Nullable JsonElement stored, @Nullable JsonElement sent,
+            List<SentField> fields) {
+        if (ALWAYS_COMPLETE.contains(path)) {
+            return;
+        }
+        if (stored instanceof JsonObject storedObject && sent instanceof JsonObject sentObject) {
+            Set<String> keys = new LinkedHashSet<>(storedObject.keySet());
+            keys.addAll(sentObject.keySet());
+            for (String key : keys) {
+                List<String> inner = new ArrayList<>(path);
+                inner.add(key);
+                compare(inner, storedObject.get(key), sentObject.get(key), fields);
+            }
+        } else if (!text(stored).equals(text(sent))) {
+            fields.add(SentField.newBuilder()
+                    .addAllPath(path)
+                    .setStoredHash(hash(stored))
+                    .setJson(ByteString.copyFromUtf8(text(sent)))
+                    .build());
+        }
+    }
+
+    /**
+     * This spec as it was sent, except where it has changed since. Fields that this build cannot read, as from a newer one, leave the spec as it is
+     * stored.
+     */
+    public SpecJson with(List<SentField> fields) {
+        if (fields.isEmpty()) {
+            return this;
+        }
+        JsonObject sent = json.deepCopy();
+        try {
+            for (SentField field : fields) {
+                if (hash(at(json, field.getPathList())) == field.getStoredHash()) {
+                    set(sent, field.getPathList(),
+                            field.getJson().isEmpty() ? null : JsonParser.parseString(field.getJson().toStringUtf8()));
+                }
+            }
+            return new SpecJson(ServiceTypes.SPEC.normalize(sent, "").getAsJsonObject());
+        } catch (JsonParseException | InvalidFieldException e) {
+            return this;
+        }
+    }
+
+    /** This spec with the defaults of Docker's {@code insertDefaults}, taken from the complete one. */
+    public SpecJson withDefaultsOf(SpecJson complete) {
+        JsonObject filled = json.deepCopy();
+        for (List<String> path : DEFAULTS) {
+            if (at(filled, path) == null) {
+                set(filled, path, path.equals(RESOURCES) ? new JsonObject() : at(complete.json, path));
+            }
+        }
+        return normalized(filled);
+    }
+
+    /** This spec with other targets for its networks, and without the networks that have none. */
+    public SpecJson withNetworks(Function<String, Optional<String>> targets) {
+        JsonObject changed = json.deepCopy();
+        JsonArray kept = new JsonArray();
+        if (at(changed, List.of(TASK, NETWORKS)) instanceof JsonArray networks) {
+            for (JsonElement element : networks) {
+                JsonObject network = element.getAsJsonObject();
+                targets.apply(network.has("Target") ? network.get("Target").getAsString() : "").ifPresent(target -> {
+                    network.addProperty("Target", target);
+                    kept.add(network);
+                });
+            }
+        }
+        set(changed, List.of(TASK, NETWORKS), kept);
+        return normalized(changed);
+    }
+
+    /** The spec as a tree for {@link Json}. */
+    public Map<String, @Nullable Object> tree() {
+        return JsonValues.tree(json);
+    }
+
+    private static @Nullable JsonElement at(JsonObject root, List<String> path) {
+        JsonElement value = root;
+        for (String key : path) {
+            value = value instanceof JsonObject object ? object.get(key) : null;
+        }
+        return value;
+    }
+
+    /** Sets or removes a field, unless its parent is absent. */
+    private static void set(JsonObject root, List<String> path, @Nullable JsonElement value) {
+        if (!path.isEmpty() && at(root, path.subList(0, path.size() - 1)) instanceof JsonObject parent) {
+            if (value == null) {
+                parent.remove(path.getLast());
+            } else {
+                parent.add(path.getLast(), value.deepCopy());
+            }
+        }
+    }
+
+    private static String text(@Nullable JsonElement json) {
+        return json == null ? "" : json.toString();
+    }
+
+    private static long hash(@Nullable JsonElement json) {
+        try {
+            byte[] text = text(json).getBytes(StandardCharsets.UTF_8);
+            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(text)).getLong();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return json.toString();
+    }
+}

@@ -1,0 +1,102 @@
+package dev.mure.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import dev.mure.node.template.Json;
+import dev.mure.v1.SentField;
+import dev.mure.v1.ServiceSpec;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SpecJsonTest {
+
+    private static final ServiceSpec EVERYTHING = (ServiceSpec) filled(ServiceSpec.newBuilder());
+
+    /** Sets every field that Docker has; of a choice the last one stays. */
+    private static Message filled(Message.Builder message) {
+        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+            Object value = switch (field.getJavaType()) {
+                case MESSAGE -> filled(message.newBuilderForField(field));
+                case ENUM -> field.getEnumType().getValue(1);
+                case STRING -> "x";
+                case BOOLEAN -> true;
+                case INT -> Integer.valueOf(1);
+                case LONG -> Long.valueOf(1);
+                case FLOAT -> Float.valueOf(1);
+                case DOUBLE, BYTE_STRING -> throw new AssertionError(field.getFullName());
+            };
+            if (field.isRepeated()) {
+                message.addRepeatedField(field, value);
+            } else {
+                message.setField(field, value);
+            }
+        }
+        return message.build();
+    }
+
+    private static Set<String> paths(String path, JsonElement json) {
+        Set<String> paths = new TreeSet<>(Set.of(path));
+        if (json.isJsonObject()) {
+            json.getAsJsonObject().asMap().forEach((key, value) -> paths.addAll(paths(path + '.' + key, value)));
+        } else if (json.isJsonArray()) {
+            json.getAsJsonArray().forEach(element -> paths.addAll(paths(path, element)));
+        }
+        return paths;
+    }
+
+    /** A field of the schema that ServiceTypes lacks would vanish from Docker's API. */
+    @Test
+    void showsEveryFieldOfTheSchemaThatDockerHas() {
+        Set<String> inSchema =
+                paths("", JsonParser.parseString(Json.compact(ServiceDocument.spec(RoundTrip.shown(EVERYTHING, 1)))));
+        // One message of the schema serves for limits and reservations.
+        inSchema.removeIf(path -> path.contains("Limits.GenericResources") || path.contains("Reservations.Pids"));
+
+        assertThat(paths("", JsonParser.parseString(SpecJson.of(EVERYTHING, 1).toString()))).containsAll(inSchema);
+    }
+
+    @Test
+    void normalizesWhatIsSentAsASwarmDoes() throws InvalidFieldException {
+        SpecJson sent = SpecJson.sent(JsonParser.parseString("""
+                {"endpointspec":{"ports":[{"targetport":80,"protocol":"UDP"}]},"Labels":null,"Other":1,
+                 "UpdateConfig":{"Order":"","Delay":0},"TaskTemplate":{"ContainerSpec":{"Env":[],"Init":false}}}""")
+                .getAsJsonObject());
+
+        assertThat(sent).hasToString("""
+                {"Labels":{},"TaskTemplate":{"ContainerSpec":{"Init":false,"Isolation":"default"},"ForceUpdate":0,\
+                "Runtime":"container"},"Mode":{},\
+                "UpdateConfig":{"Parallelism":1,"FailureAction":"pause","MaxFailureRatio":0,"Order":"stop-first"},\
+                "EndpointSpec":{"Mode":"vip","Ports":[{"Protocol":"udp","TargetPort":80,"PublishMode":"ingress"}]}}""");
+    }
+
+    @Test
+    void recordsNothingOfASpecThatIsSentAsItIsStored() throws InvalidFieldException {
+        SpecJson stored = SpecJson.of(EVERYTHING, 1);
+
+        assertThat(stored.differencesOf(SpecJson.sent(JsonParser.parseString(stored.toString()).getAsJsonObject())))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{", "5", "{\"Parallelism\":\"all\"}"})
+    void showsTheStoredSpecIfItsRecordIsMalformed(String json) throws InvalidFieldException {
+        SpecJson stored = SpecJson.of(EVERYTHING, 1);
+        SentField absent = stored.differencesOf(SpecJson.sent(JsonParser.parseString("{}").getAsJsonObject())).stream()
+                .filter(field -> field.getPathList().equals(List.of("UpdateConfig")))
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(stored.with(List.of(absent)).tree()).doesNotContainKey("UpdateConfig");
+        assertThat(stored.with(List.of(absent.toBuilder().setJson(ByteString.copyFromUtf8(json)).build())))
+                .hasToString(stored.toString());
+    }
+}

@@ -20,7 +20,7 @@ class DockerIngressTest extends OpenDoor {
             {"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"web:1"}},
              "EndpointSpec":{"Ports":[{"TargetPort":80,"PublishedPort":8080}]}}""";
 
-    private JsonElement send(String method, String path, String body) throws IOException {
+    private JsonElement call(String method, String path, String body) throws IOException {
         try (RawHttp client = new RawHttp(unix())) {
             client.send(method, path, body.isEmpty() ? "" : "application/json", utf8(body));
             RawHttp.Head head = client.head();
@@ -37,10 +37,10 @@ class DockerIngressTest extends OpenDoor {
         manager.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n7").setName("n7")).build(),
                 Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n7").setSessionId("s7")
                         .setDescription(NodeDescription.newBuilder().setTrafficAddress(trafficAddress))).build());
-        send("POST", "/services/create", WEB);
+        call("POST", "/services/create", WEB);
 
-        for (JsonElement service : List.of(send("GET", "/services/web", ""),
-                send("GET", "/services", "").getAsJsonArray().get(0))) {
+        for (JsonElement service : List.of(call("GET", "/services/web", ""),
+                call("GET", "/services", "").getAsJsonArray().get(0))) {
             assertThat(String.valueOf(service.getAsJsonObject().getAsJsonObject("Endpoint").get("VirtualIPs")))
                     .isEqualTo(shown.isEmpty() ? "null" : "[{\"NetworkID\":\"ingress\",\"Addr\":\"" + shown + "\"}]");
         }

@@ -1,6 +1,7 @@
 package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.api.RequestChecks;
+import dev.mure.manager.doors.control.SentFields;
 import dev.mure.manager.doors.control.image.AnonymousVolumes;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Decision;
@@ -14,6 +15,7 @@ import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;
+import dev.mure.v1.SentSpec;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
@@ -21,10 +23,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Makes a service with its first revision; the planners make its tasks. */
-public record CreateService(String id, ServiceSpec spec, GivenLogin login, LookedUpImage image)
+/**
+ * Makes a service with its first revision; the planners make its tasks.
+ *
+ * @param sent present if the request came through Docker's API
+ */
+public record CreateService(String id, ServiceSpec spec, GivenLogin login, LookedUpImage image, Optional<SentSpec> sent)
         implements
             Decision<CreateServiceResponse> {
+
+    public CreateService(String id, ServiceSpec spec, GivenLogin login, LookedUpImage image) {
+        this(id, spec, login, image, Optional.empty());
+    }
 
     @Override
     public Decided<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
@@ -39,9 +49,11 @@ public record CreateService(String id, ServiceSpec spec, GivenLogin login, Looke
         }
         SettledSpec.requireVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
         ServiceSpec full = SpecDefaults.complete(SettledSpec.of(pending, id, spec));
-        Service service =
-                StoredSpec.into(Service.newBuilder().setId(id).setName(full.getName()), full).setRevision(1).build();
-        Revision revision = Revision.newBuilder()
+        SentFields fields = sent.map(given -> SentFields.of(pending, spec, given, full)).orElse(SentFields.NONE);
+        Service service = StoredSpec.into(fields.into(Service.newBuilder()).setId(id).setName(full.getName()), full)
+                .setRevision(1)
+                .build();
+        Revision revision = fields.into(Revision.newBuilder())
                 .setServiceId(id)
                 .setNumber(1)
                 .setTask(full.getTask())

@@ -17,6 +17,7 @@ import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceView;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** Services, their revisions, rollouts and tasks. */
@@ -47,8 +48,8 @@ public final class ServiceCalls implements ControlMethods.Subject {
     @Override
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getCreateServiceMethod(), request -> {
-            CreateService creation =
-                    new CreateService(ids.next(), request.getSpec(), ImageChoices.login(request), images.of(request));
+            CreateService creation = new CreateService(ids.next(), request.getSpec(), ImageChoices.login(request),
+                    images.of(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty());
             return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
         });
         methods.answer(ControlGrpc.getLookUpImageMethod(), images::lookUp);

@@ -169,6 +169,8 @@ record ServiceTurn(Series series, IdSource ids) {
                 .setRevision(service.getRevision())
                 .setKeepsReplicas(step.getNext().getKeepsReplicas())
                 .setImageDigest(series.state().currentRevision(service).map(Revision::getImageDigest).orElse(""));
+        series.state().currentRevision(service).filter(Revision::hasImageDetails)
+                .ifPresent(revision -> version.setImageDetails(revision.getImageDetails()));
         if (step.hasDeployed()) {
             version.setDeployed(step.getDeployed());
         }
@@ -195,6 +197,7 @@ record ServiceTurn(Series series, IdSource ids) {
     }
 
     private static LookedUpImage image(ServiceVersion version) {
-        return new LookedUpImage(Optional.of(version.getImageDigest()).filter(text -> !text.isEmpty()), List.of());
+        return new LookedUpImage(Optional.of(version.getImageDigest()).filter(text -> !text.isEmpty()), List.of(),
+                version.hasImageDetails() ? Optional.of(version.getImageDetails()) : Optional.empty());
     }
 }

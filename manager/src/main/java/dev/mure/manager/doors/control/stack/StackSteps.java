@@ -25,6 +25,7 @@ import dev.mure.spec.StackValidation;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
@@ -266,7 +267,7 @@ final class StackSteps {
             before.currentRevision(present)
                     .filter(now -> ImageName.same(now.getTask().getContainer().getImage(),
                             task.getContainer().getImage()))
-                    .ifPresent(now -> step.getNextBuilder().setImageDigest(now.getImageDigest()));
+                    .ifPresent(now -> keepImage(now, step.getNextBuilder()));
         }
         boolean changes = new ServiceUpdateTrial(trial, ids, present, lines -> warn(step, lines)).run(step, change);
 
@@ -278,6 +279,13 @@ final class StackSteps {
         return changes;
     }
 
+    private static void keepImage(Revision current, ServiceVersion.Builder next) {
+        next.setImageDigest(current.getImageDigest());
+        if (current.hasImageDetails()) {
+            next.setImageDetails(current.getImageDetails());
+        }
+    }
+
     /** Gives the step what its tag means now, and says whether that is known. */
     private boolean lookedUp(StackStep.Builder step) {
         LookedUpImage image = images.get(step.getServiceName());
@@ -286,6 +294,7 @@ final class StackSteps {
         }
         warn(step, image.warnings());
         image.digest().ifPresent(step.getNextBuilder()::setImageDigest);
+        image.details().ifPresent(step.getNextBuilder()::setImageDetails);
         return true;
     }
 

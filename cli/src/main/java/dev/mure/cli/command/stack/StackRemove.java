@@ -17,7 +17,7 @@ final class StackRemove implements Command {
     public CommandSpec spec() {
         return FlagSpecs
                 .command("STACK [STACK...]",
-                        "Remove one or more stacks: their services, secrets, configs and networks. Volumes stay.")
+                        "Remove one or more stacks: their services, secrets, configs and networks. Named volumes stay.")
                 .aliases("remove", "down")
                 .build();
     }

@@ -14,7 +14,7 @@ final class StackRollback implements Command {
     public CommandSpec spec() {
         return FollowedStack.declare(FlagSpecs.command("[OPTIONS] STACK",
                 "Take the last deployment of a stack back: all of its services, at once.", "",
-                "New services are removed, removed ones come back. Volumes stay, and so does what jobs did."
+                "New services are removed, removed ones come back. Named volumes stay, and so does what jobs did."
                         + " A running job is waited for.")).build();
     }
 

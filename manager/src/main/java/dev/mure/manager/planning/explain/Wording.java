@@ -14,6 +14,7 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RolloutFailure;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.time.temporal.ChronoUnit;
@@ -21,9 +22,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Puts findings into words: all of them here, but for what to do next ({@link NextStep}) and what lists say as well. */
 final class Wording {
@@ -141,7 +144,8 @@ final class Wording {
                     refusing.stream().sorted(Comparator.comparing(refused -> refused.node().getName())).toList(),
                     this::refusal);
             case Cause.Failed(Trouble trouble, Task task, int _, long _) -> tries(trouble, task);
-            case Cause.GivenUp(Task task) -> tries(FailureWords.of(task), task);
+            case Cause.GivenUp(Task task) ->
+                    Stream.concat(tries(FailureWords.of(task), task).stream(), wholeLog(task).stream()).toList();
             case Cause.Stopped(Trouble _, var _, var rollout) ->
                     rollout.hasFailure() && !rollout.getFailure().getNodeName()
                             .isEmpty() ? List.of("failed on " + rollout.getFailure().getNodeName()) : List.of();
@@ -207,6 +211,12 @@ final class Wording {
     private static String version(Node node) {
         String version = node.getDescription().getMureVersion();
         return version.isEmpty() ? "it does not say its version" : "Mure " + version;
+    }
+
+    /** The last lines of a failed job are often the end of a stack trace. */
+    private Optional<String> wholeLog(Task task) {
+        return state.service(task.getServiceId()).filter(Service::hasJob)
+                .map(job -> "whole log: mure service logs " + job.getName());
     }
 
     /** Where the slot failed how often, and what more is known of such an end. */

@@ -28,15 +28,9 @@ public final class JobRuns {
         return slot.tasks().stream().anyMatch(task -> current.inRun(task) && TaskFate.accomplished(state, task));
     }
 
-    /** Whether a rollback found the current run of the job unfinished, and it has not finished since. */
+    /** Whether a rollback found the job unfinished, and neither that run nor one started by hand has finished since. */
     public static boolean isAbandoned(ClusterState state, Service job, DeployedSettings deployed) {
-        return isMarked(state, job, deployed) && !isFinished(state, job);
-    }
-
-    static boolean isMarked(ClusterState state, Service job, DeployedSettings deployed) {
-        return job.hasJob() && deployed.getUnfinishedRevision() > 0
-                && CurrentSpec.run(state, job.getId(), deployed.getUnfinishedRevision())
-                        == new CurrentSpec(state, job).run();
+        return job.hasJob() && deployed.getUnfinishedRevision() > 0 && !isFinished(state, job);
     }
 
     /** Whether a task of the job was seen to start and has not exited. */

@@ -112,9 +112,9 @@ public final class StepJudge {
     }
 
     /** Other labels or fewer replicas are not to blame for what was broken before. */
-    private boolean startsNothing(StackStep step, Service service) {
+    private static boolean startsNothing(StackStep step, Service service) {
         ServiceSpec before = step.getBefore().getSpec();
-        return !WayBack.startedRun(state, step, service) && service.getReplicated().getReplicas() <= Math
+        return !WayBack.startedRun(step, service) && service.getReplicated().getReplicas() <= Math
                 .max(before.getReplicated().getReplicas(), before.getReplicatedJob().getTotalCompletions());
     }
 

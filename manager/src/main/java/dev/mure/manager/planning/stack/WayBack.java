@@ -49,14 +49,13 @@ public final class WayBack {
     /** Such a job is dealt with as soon as it does not run: else it would retry against the previous release. */
     public static boolean isUnfinishedJob(ClusterState state, StackStep step) {
         return step.getTouched() && state.serviceByName(step.getServiceName())
-                .filter(service -> service.hasJob() && startedRun(state, step, service)
-                        && !JobRuns.isFinished(state, service))
+                .filter(service -> service.hasJob() && startedRun(step, service) && !JobRuns.isFinished(state, service))
                 .isPresent();
     }
 
     /** Whether the step's turn gave the service a new revision, or took over a job that was left unfinished. */
-    static boolean startedRun(ClusterState state, StackStep step, Service service) {
+    static boolean startedRun(StackStep step, Service service) {
         return service.getRevision() != step.getBefore().getRevision()
-                || JobRuns.isMarked(state, service, step.getBefore().getDeployed());
+                || step.getBefore().getDeployed().getUnfinishedRevision() > 0;
     }
 }

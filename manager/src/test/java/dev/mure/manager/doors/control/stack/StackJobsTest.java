@@ -80,7 +80,8 @@ class StackJobsTest {
                 .contains(shop.view().getFailure().getTaskId());
         assertThat(new Explanations(shop.state(), shop.cluster.now(), ManagersSeen.ALL).all())
                 .singleElement().returns("shop_migrate.1", Explanation::getName)
-                .returns("not-restarted", Explanation::getCause);
+                .returns("not-restarted", Explanation::getCause)
+                .matches(found -> found.getDetailsList().contains("whole log: mure service logs shop_migrate"));
 
         DeployStackResponse again = shop.deploy();
         assertThat(again.getWarningsList()).isEmpty();
@@ -98,8 +99,9 @@ class StackJobsTest {
         assertThat(effects(shop.without("seed").deploy())).contains("shop_seed REMOVED");
     }
 
-    @Test
-    void aFailedJobThatWasRunByHandIsNotRunAgain() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"true, UNCHANGED", "false, CHANGED"})
+    void aFailedJobThatWasRunByHandIsDoneOnlyIfThatSucceeded(boolean succeeds, String effect) throws Exception {
         shop.service("migrate", "job:2", restart(RestartPolicy.Condition.NONE), "db").deploy();
         shop.pass(2);
         failRun();
@@ -107,9 +109,14 @@ class StackJobsTest {
         shop.byHand("migrate", spec -> {
             spec.getTaskBuilder().setForceUpdate(1);
             return spec;
-        }).pass(2).finish("migrate");
+        }).pass(2);
+        if (succeeds) {
+            shop.finish("migrate");
+        } else {
+            failRun();
+        }
 
-        assertThat(effects(shop.deploy())).contains("shop_migrate UNCHANGED");
+        assertThat(effects(shop.deploy())).contains("shop_migrate " + effect);
     }
 
     @Test

@@ -5,6 +5,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.TaskFate;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.state.spec.FileReference;
@@ -153,10 +154,15 @@ final class Client {
         return updated(state, service, revision(service.getId(), next, spec.build()), next);
     }
 
-    /** Drains or relabels a node, or changes only the job's placement: none of it may repeat the job. */
+    /** Drains or relabels the node of a run, or changes only the job's placement: none of it may repeat the job. */
     private List<Mutation> disturb(ClusterState state, Service job, TaskSpec spec) {
         if (random.nextBoolean()) {
-            return availability(state);
+            Node.Availability availability = random.nextBoolean() ? Node.Availability.DRAIN : Node.Availability.ACTIVE;
+            return state.tasksOfService(job.getId()).stream()
+                    .filter(task -> TaskFate.serves(state, task))
+                    .findFirst()
+                    .map(task -> List.of(availability(state, task.getNodeId(), availability)))
+                    .orElseGet(() -> availability(state));
         }
         TaskSpec.Builder placed = spec.toBuilder();
         world.scarcity().askForPlace(placed);

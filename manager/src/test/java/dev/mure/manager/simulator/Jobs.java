@@ -37,12 +37,15 @@ final class Jobs {
         }
         service.setJob(Job.newBuilder().setMaxConcurrent(service.hasGlobal() ? 0 : 1 + random.nextInt(MOST_AT_ONCE)));
         spec.getContainerBuilder().setImage((random.nextInt(4) == 0 ? Image.FLAPS : Image.COMPLETES).tagged(0));
+        if (random.nextBoolean()) {
+            spec.getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+        }
         settle(service, spec);
     }
 
     /** Whether the user now does something that concerns where a job runs. */
     boolean isDisturbed(Service service) {
-        return service.hasJob() && random.nextInt(3) == 0;
+        return service.hasJob() && random.nextBoolean();
     }
 
     /** What the managers make of any spec of a job. */

@@ -8,6 +8,7 @@ import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
@@ -30,15 +31,20 @@ final class Stacks {
     private static final String NAME = "shop";
     private static final List<String> SERVICES = List.of("shop_db", "shop_web", "shop_proxy");
 
+    /** Another name for the first service, which has the volume. */
+    private static final String RENAMED = "shop_store";
+
     private final Trace trace;
     private final IdSource ids;
     private final Random random;
     private final boolean used;
+    private final boolean withData;
 
     Stacks(long seed, Trace trace, IdSource ids) {
         this.trace = trace;
         this.ids = ids;
         used = seed % 6 == 1;
+        withData = seed % 4 == 3;
         random = new Random(seed * 37);
     }
 
@@ -61,11 +67,16 @@ final class Stacks {
 
     private DeployStackRequest deployment() {
         StackSpec.Builder stack = StackSpec.newBuilder().setName(NAME);
+        String database = random.nextInt(3) == 0 ? RENAMED : SERVICES.getFirst();
         for (int i = 0; i < SERVICES.size(); i++) {
             if (i == 0 || random.nextInt(4) > 0) {
-                StackService.Builder service = stack.addServicesBuilder().setSpec(spec(SERVICES.get(i)));
+                StackService.Builder service = stack.addServicesBuilder().setSpec(spec(i == 0 ? database : SERVICES.get(i)));
+                if (i == 0 && withData) {
+                    service.getSpecBuilder().getTaskBuilder().getContainerBuilder().addMountsBuilder()
+                            .setType(Mount.Type.VOLUME).setSource("shop_data").setTarget("/data");
+                }
                 if (i > 0 && random.nextBoolean()) {
-                    service.addDependsOn(SERVICES.getFirst());
+                    service.addDependsOn(database);
                 }
             }
         }

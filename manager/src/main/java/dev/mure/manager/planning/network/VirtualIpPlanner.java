@@ -34,7 +34,8 @@ public final class VirtualIpPlanner implements Planner {
         Collection<Service> services =
                 changed.services().isEmpty() ? changed.concernedServicesIn(state) : state.services();
         for (Service service : services) {
-            if (!changed.services().contains(service.getId()) && isSettled(state, service)) {
+            if (!changed.services().contains(service.getId()) && isSettled(state, service)
+                    && (changed.services().isEmpty() || !hadOtherNetworks(state, service))) {
                 continue;
             }
             List<NetworkAddress> addresses = addresses(state, service, given);
@@ -51,6 +52,13 @@ public final class VirtualIpPlanner implements Planner {
                 ? List.of()
                 : state.currentRevision(service).map(Revision::getTask).map(TaskNetworks::of).orElse(List.of());
         return service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList().equals(wanted);
+    }
+
+    /** Tasks of an older revision may still be in a network that had no address left for the service. */
+    private static boolean hadOtherNetworks(ClusterState state, Service service) {
+        List<String> present = service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList();
+        return !isWithout(service) && state.revisionsOf(service.getId()).stream()
+                .anyMatch(revision -> !present.containsAll(TaskNetworks.of(revision.getTask())));
     }
 
     private static boolean isWithout(Service service) {

@@ -1,17 +1,20 @@
 package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
 import dev.mure.v1.Task;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The leader is killed while a job runs: all its runs get done, each once, and never more at a time than asked for. */
+/** Whatever happens while a job runs, all its runs get done, each once, and never more at a time than asked for. */
 class JobIT {
 
     private static final int COMPLETIONS = 5;
@@ -41,6 +44,35 @@ class JobIT {
         leader.process().start();
         cluster.awaitComplete();
         assertThat(job.tasks()).hasSize(COMPLETIONS);
+    }
+
+    @Test
+    @Tag("long")
+    void finishesOnADrainedNodeAndIsNotRepeatedByANewPlacement() {
+        LocalCluster cluster = SHARED.get();
+        MureCli mure = cluster.cli();
+        mure.run("service", "create", "--detach", "--name", "migrate", "--mode", "replicated-job",
+                "--restart-condition", "none", "ending:1").succeeded();
+        ObservedService job = new ObservedService(cluster, "migrate");
+        Task task = job.awaitTask("the job runs", ObservedService::runs);
+        String node = task.getNodeId();
+        try {
+            assertThat(mure.run("node", "update", "--availability", "drain", "--plan", node).succeeded())
+                    .containsPattern("migrate.1 +finish there first: it is a running job");
+            RunningCli drain = mure.start("node", "update", "--availability", "drain", "--wait", node);
+            await("the drain names the job").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
+                    drain.written()).contains("migrate.1: is a running job: the drain waits for it to finish"));
+            cluster.steering().end(task.getId(), 0);
+            drain.await(LocalCluster.SETTLE_LIMIT).succeeded();
+        } finally {
+            mure.run("node", "update", "--availability", "active", node).succeeded();
+        }
+
+        assertThat(mure.run("service", "update", "--constraint-add", "node.id!=" + node, "migrate").succeeded())
+                .contains("1 out of 1 complete");
+        assertThat(job.tasks()).extracting(Task::getId).containsExactly(task.getId());
+        mure.run("service", "update", "--detach", "--force", "migrate").succeeded();
+        assertThat(job.awaitTask("another run", ObservedService::runs).getNodeId()).isNotEqualTo(node);
     }
 
     private static void endNext(ObservedService job, Set<String> ended) {

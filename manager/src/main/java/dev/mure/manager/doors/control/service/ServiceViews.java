@@ -64,6 +64,7 @@ public final class ServiceViews {
         if (service.hasJob()) {
             int completed = completed(service);
             view.setCompletedTasks(completed)
+                    .setJobRun(new CurrentSpec(state, service).run())
                     .setDesiredTasks(service.hasGlobal() ? desired - completed : service.getJob().getMaxConcurrent())
                     .setTrouble(completed < desired ? trouble(service) : "");
         }
@@ -119,9 +120,10 @@ public final class ServiceViews {
     }
 
     private int completed(Service service) {
+        CurrentSpec current = new CurrentSpec(state, service);
         return (int) Slot.existingOf(state, service.getId())
                 .stream()
-                .filter(slot -> slot.tasks().stream().anyMatch(task -> task.getRevision() == service.getRevision()
+                .filter(slot -> slot.tasks().stream().anyMatch(task -> current.inRun(task)
                         && TaskFate.accomplished(state, task)))
                 .count();
     }
@@ -151,6 +153,9 @@ public final class ServiceViews {
                 .setTrouble(troubles.of(task))
                 .setLost(TaskFate.lost(state, task))
                 .setCell(cell)
+                .setJobRun(service.filter(Service::hasJob)
+                        .map(job -> CurrentSpec.run(state, job.getId(), task.getRevision()))
+                        .orElse(0L))
                 .setUpToDate(service.filter(wanted -> new CurrentSpec(state, wanted).clean(task)).isPresent())
                 .build();
     }

@@ -62,12 +62,15 @@ public record UpdateService(UpdateServiceRequest request,
         String digest = pending.currentRevision(service).map(Revision::getImageDigest).orElse("");
         boolean sameImage = image.digest().isEmpty() || image.digest().get().equals(digest);
         if (!sameImage || !TaskPolicies.onlyDiffer(before.getTask(), after.getTask())) {
-            return newRevision(pending, service, after, login, digest(before, after, digest), List.of());
+            CurrentSpec current = new CurrentSpec(pending, service);
+            return sameImage && current.continuesRun(TaskPolicies.with(after.getTask(), before.getTask()))
+                    ? newRevision(pending, service, after, login, digest, current.run(), List.of())
+                    : newRevision(pending, service, after, login, digest(before, after, digest), 0, List.of());
         }
         Optional<String> late = LatePorts.node(pending, service, before, after);
         return late.isPresent()
                 ? newRevision(pending, service, after.toBuilder().setTask(LatePorts.anew(after.getTask())).build(),
-                        login, digest, List.of(LatePorts.warning(late.get())))
+                        login, digest, 0, List.of(LatePorts.warning(late.get())))
                 : change(pending, service, before, after, login, nowMillis);
     }
 
@@ -104,8 +107,9 @@ public record UpdateService(UpdateServiceRequest request,
         return image.digest().orElse(kept ? present : "");
     }
 
+    /** @param continuesRun the run of a job that goes on; 0 if none does */
     private Decided<UpdateServiceResponse> newRevision(ClusterState pending, Service service, ServiceSpec after,
-            GivenLogin login, String digest, List<String> warnings) {
+            GivenLogin login, String digest, long continuesRun, List<String> warnings) {
         long number = 1 + pending.revisionsOf(service.getId()).stream()
                 .mapToLong(Revision::getNumber)
                 .reduce(service.getRevision(), Math::max);
@@ -114,6 +118,7 @@ public record UpdateService(UpdateServiceRequest request,
                 .setNumber(number)
                 .setTask(after.getTask())
                 .setImageDigest(digest)
+                .setContinuesRun(continuesRun)
                 .setTagMoved(CurrentSpec.tagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
                 .setHostnameIsNodeName(
                         FilledSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))

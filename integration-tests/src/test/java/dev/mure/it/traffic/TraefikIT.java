@@ -48,6 +48,9 @@ class TraefikIT {
         awaitRelease(1);
         assertThat(mure.run("service", "update", "--plan", "--force", "site_web").succeeded())
                 .contains("Shutdown delay: old tasks keep serving for 20s");
+        assertThat(mure.with("RELEASE", "2").with("ORDER", "start-first")
+                .run("stack", "deploy", "--plan", "-c", FILE, "site").succeeded())
+                .contains("shutdown delay: old tasks keep serving for 20s");
 
         try (Visits visits = Visits.toPort(8080, HOSTS.network(), List.of("m1"), 2)) {
             update(2, "start-first");

@@ -2,6 +2,8 @@ package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.docker.DockerText;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;
@@ -75,6 +77,10 @@ final class StackWords {
         lines.add("%-9s  %-7s  %s%s".formatted(effect, change.getKind(), change.getName(),
                 remark(change, " (stays without --prune)")));
         change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
+        if (change.hasShutdownDelay()) {
+            lines.add("             shutdown delay: old tasks keep serving for "
+                    + GoDuration.print(DockerText.of(change.getShutdownDelay())) + " while another is ready");
+        }
         return lines;
     }
 }

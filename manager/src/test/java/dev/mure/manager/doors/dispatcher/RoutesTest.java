@@ -254,6 +254,28 @@ class RoutesTest extends AgentSessions {
     }
 
     @Test
+    void anAgentIsToldOfAShutdownDelayAndStopsTheTaskAfterIt() throws Exception {
+        service("web", 8080);
+        runs("web", "t1", "n1");
+        try (FakeAgent agent = agent("n1")) {
+            assertThat(targets(routes(agent))).containsExactly("t1");
+            SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(stop("t1"));
+            assertThat(targets(routes(agent))).isEmpty();
+
+            settled.addDelayedBuilder().setServiceId(state.current().task("t1").orElseThrow().getServiceId());
+            state.apply(Mutation.newBuilder().setSettleRoutes(settled).build());
+            Assignment delayed = agent.next().getAssignments().getChanged(0);
+            assertThat(delayed.getDesired().getState()).isEqualTo(TaskState.TASK_STATE_RUNNING);
+            assertThat(delayed.getShutdownDelayed()).isTrue();
+
+            state.apply(Mutation.newBuilder().setSettleRoutes(settled.clearDelayed()).build());
+            Assignment released = agent.next().getAssignments().getChanged(0);
+            assertThat(released.getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+            assertThat(released.getShutdownDelayed()).isFalse();
+        }
+    }
+
+    @Test
     void aServiceIsFoundInItsNetworksAndItsTasksLeaveThemFirst() throws Exception {
         state.apply(Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId("db").setNumber(1)
                 .setTask(TaskSpec.newBuilder().addNetworks(

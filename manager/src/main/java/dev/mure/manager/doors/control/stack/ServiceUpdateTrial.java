@@ -1,5 +1,6 @@
 package dev.mure.manager.doors.control.stack;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.doors.control.service.UpdateDifferences;
 import dev.mure.manager.planning.CurrentSpec;
@@ -10,6 +11,7 @@ import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.replication.leader.Decided;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
@@ -60,6 +62,11 @@ record ServiceUpdateTrial(Series trial, IdSource ids, Service present, Consumer<
         }
         List<String> differences = UpdateDifferences.of(before, present, stored, updated.mutations());
         change.addAllDifferences(differences);
+        boolean stopsTasks = !next.getKeepsTasks()
+                || after.getReplicated().getReplicas() < present.getReplicated().getReplicas();
+        if (stopsTasks && ShutdownDelay.millis(after) > 0) {
+            change.setShutdownDelay(Durations.fromMillis(ShutdownDelay.millis(after)));
+        }
         List<String> overwritten = ManualChanges.overwritten(step.getDeployed(), old, stored);
         if (!overwritten.isEmpty()) {
             warnings.accept(List.of("the deployment overwrites what was changed by hand: "

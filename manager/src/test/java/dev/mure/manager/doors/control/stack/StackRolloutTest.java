@@ -20,6 +20,7 @@ import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.spec.SpecLimits;
+import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.RegistryLogin;
 import dev.mure.v1.Revision;
@@ -89,6 +90,18 @@ class StackRolloutTest {
         assertThat(effects(shop.pass(10).login("web", "tuesday").deploy())).containsExactly("shop_web UNCHANGED");
         assertThat(ServiceLogins.find(shop.state(), shop.stored("web").getId(), "web:1"))
                 .map(RegistryLogin::getPassword).contains("tuesday");
+    }
+
+    @Test
+    void aChangeThatStopsTasksNamesTheShutdownDelay() throws Exception {
+        Label traefik = Label.newBuilder().setKey("traefik.enable").setValue("true").build();
+        shop.service("web", "web:1").deployed();
+
+        assertThat(shop.service("web", "web:1", spec -> spec.addLabels(traefik)).deploy().getChanges(0)
+                .hasShutdownDelay()).isFalse();
+        shop.end();
+        assertThat(shop.service("web", "web:2", spec -> spec.addLabels(traefik)).deploy().getChanges(0)
+                .getShutdownDelay().getSeconds()).isEqualTo(20);
     }
 
     @Test

@@ -16,6 +16,7 @@ import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageDetails;
@@ -49,6 +50,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks specs against what their images declare, through a real gRPC server and agents that answer as a test says. */
 class ImageDetailsTest {
@@ -146,6 +149,28 @@ class ImageDetailsTest {
         assertThat(update(spec(PUSHED).toBuilder().setGlobal(GlobalMode.getDefaultInstance()).build(),
                 ImageChoice.IMAGE_CHOICE_LOOK_UP).getWarningsList())
                 .containsExactly("the image is for linux/amd64: the service stops running on the linux/arm64 nodes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {PUSHED, LOADED})
+    void everyRequestWarnsOfAVolumeWithoutAMount(String name) {
+        ImageDetails withVolume = image("amd64").toBuilder().addVolumes("/data").build();
+        push(FIRST, withVolume);
+        node("n2", "x86_64");
+        images.put("n2", withVolume);
+        List<List<String>> warnings = List.of(
+                create(spec(name)).getWarningsList(),
+                control.planUpdate(PlanUpdateRequest.newBuilder()
+                        .setUpdate(request(forced(name), ImageChoice.IMAGE_CHOICE_KEEP)).build()).getWarningsList(),
+                update(forced(name), ImageChoice.IMAGE_CHOICE_KEEP).getWarningsList(),
+                control.getService(GetServiceRequest.newBuilder().setService("web").build()).getService()
+                        .getWarningsList(),
+                control.planStack(PlanStackRequest.newBuilder().setDeployment(stack(name)).build()).getWarningsList(),
+                control.deployStack(stack(name)).getWarningsList());
+        assertThat(warnings).allSatisfy(lines -> assertThat(lines).singleElement().asString()
+                .contains("the image declares VOLUME /data", "web-data"));
+        assertThat(manager.state.current().serviceByName("shop_web").flatMap(manager.state.current()::currentRevision))
+                .get().extracting(Revision::getImageDetails).isEqualTo(withVolume);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.control.SentFields;
+import dev.mure.manager.doors.control.image.AnonymousVolumes;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TaskFate;
@@ -69,6 +70,7 @@ public final class ServiceViews {
                     .setTrouble(completed < desired ? trouble(service) : "");
         }
         state.rollout(service.getId()).ifPresent(view::setRollout);
+        state.currentRevision(service).ifPresent(revision -> addWarnings(view, revision));
         return view.build();
     }
 
@@ -76,7 +78,12 @@ public final class ServiceViews {
     public ServiceView service(Service service, Revision revision) {
         ServiceView.Builder view = service(service).toBuilder();
         view.getSpecBuilder().setTask(revision.getTask());
+        addWarnings(view, revision);
         return view.build();
+    }
+
+    private static void addWarnings(ServiceView.Builder view, Revision revision) {
+        view.clearWarnings().addAllWarnings(AnonymousVolumes.onUpdate(view.getSpec(), revision.getImageDetails()));
     }
 
     /** The view with what only Docker's API shows. */

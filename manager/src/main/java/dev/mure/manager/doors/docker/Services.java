@@ -1,11 +1,10 @@
 package dev.mure.manager.doors.docker;
 
-import dev.mure.docker.DockerText;
 import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.RandomName;
 import dev.mure.docker.RoundTrip;
-import dev.mure.docker.ServiceDocument;
+import dev.mure.docker.SpecJson;
 import dev.mure.docker.SpecReader;
 import dev.mure.docker.TaggedImage;
 import dev.mure.manager.doors.api.DefaultNetwork;
@@ -21,8 +20,7 @@ import dev.mure.v1.NetworkView;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RollbackServiceRequest;
-import dev.mure.v1.Rollout;
-import dev.mure.v1.RolloutState;
+import dev.mure.v1.SentSpec;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.UpdateServiceRequest;
@@ -55,13 +53,14 @@ final class Services {
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
                 .addAllLabels(filters.labels("label"))
+                .setForDocker(true)
                 .build()).getServicesList();
         List<NetworkView> networks = networks(request, services);
         IngressAddresses ingress = IngressAddresses.of(request, services);
         List<Object> documents = new ArrayList<>();
         for (ServiceView service : services) {
             if (filters.fit("mode", mode(service)::equals) && filters.fit("runtime", "container"::equals)) {
-                Document document = ingress.addTo(document(service, networks), service);
+                Document document = ingress.addTo(ServiceJson.of(service, networks, false), service);
                 documents.add(request.asksFor("status") ? withStatus(document, service) : document);
             }
         }
@@ -88,53 +87,28 @@ final class Services {
                 .put("CompletedTasks", service.getCompletedTasks()));
     }
 
-    private static Document document(ServiceView service, List<NetworkView> networks) {
-        ServiceView.Builder shown = service.toBuilder().setSpec(shown(service));
-        if (isOver(service.getRollout(), service)) {
-            shown.clearRollout();
-        }
-        Document document = ServiceDocument.of(shown.build(), networks);
-        document.object("Spec").object("TaskTemplate").object("ContainerSpec").put("Isolation", "default");
-        if (service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob()) {
-            long run = service.getJobRun() == 0 ? service.getRevision() : service.getJobRun();
-            document.put("JobStatus", new Document()
-                    .put("JobIteration", new Document().put("Index", run))
-                    .put("LastExecution", DockerText.of(service.getMeta().getUpdatedAt())));
-        }
-        return document;
-    }
-
-    /** A client that has just changed a service would take the end of the rollout before for that of its own. */
-    private static boolean isOver(Rollout rollout, ServiceView service) {
-        return rollout.getState() == RolloutState.ROLLOUT_STATE_COMPLETED
-                && rollout.getMeta().getVersion() < service.getSpecVersion();
-    }
-
-    private static ServiceSpec shown(ServiceView service) {
-        return RoundTrip.shown(service.getSpec(), service.getDesiredTasks());
-    }
-
-    private static ServiceView find(DockerRequest request, long revision) throws DockerFault {
+    private static ServiceView find(DockerRequest request) throws DockerFault {
         return request.call(ControlGrpc.getGetServiceMethod(),
-                GetServiceRequest.newBuilder().setService(request.id()).setRevision(revision).build()).getService();
+                GetServiceRequest.newBuilder().setService(request.id()).setForDocker(true).build()).getService();
     }
 
     private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
-        ServiceView service = find(request, 0);
+        ServiceView service = find(request);
         List<NetworkView> networks = networks(request, List.of(service));
         IngressAddresses ingress = IngressAddresses.of(request, List.of(service));
+        boolean insertDefaults = request.asksFor("insertDefaults");
         return request.lastShown().service.of(
-                List.of(service, EndpointDocument.virtualIps(service.getId(), networks), ingress.virtualIp(service)),
-                () -> inspected(request, service, networks, ingress));
+                List.of(service, EndpointDocument.virtualIps(service.getId(), networks), ingress.virtualIp(service),
+                        insertDefaults),
+                () -> DockerAnswer.json(ingress.addTo(ServiceJson.of(service, networks, insertDefaults), service)));
     }
 
-    private static DockerAnswer inspected(DockerRequest request, ServiceView service, List<NetworkView> networks,
-            IngressAddresses ingress) throws DockerFault {
-        Document document = ingress.addTo(document(service, networks), service);
-        if (service.getRollbackTarget() != 0) {
-            document.put("PreviousSpec", ServiceDocument.spec(shown(find(request, service.getRollbackTarget()))));
-        }
-        return DockerAnswer.json(document);
+    /** How the request's body differs from the spec that is passed on for it. */
+    private static SentSpec sent(DockerRequest request, ServiceSpec spec, int slots)
+            throws DockerFault, InvalidFieldException {
+        return SentSpec.newBuilder()
+                .addAllFields(SpecJson.of(spec, slots).differencesOf(SpecJson.sent(request.fields().json())))
+                .build();
     }
 
     private DockerAnswer create(DockerRequest request) throws DockerFault, InvalidFieldException {
@@ -151,6 +125,7 @@ final class Services {
                 .setSpec(missing.without(spec.build()))
                 .setImageChoice(image.choice())
                 .setImageDigest(image.digest());
+        creation.setSent(sent(request, creation.getSpec(), 0));
         RegistryAuth.of(request, image.name()).ifPresent(creation::setRegistryLogin);
         CreateServiceResponse created = request.call(ControlGrpc.getCreateServiceMethod(), creation.build());
         return DockerAnswer.json(201, new Document()
@@ -185,7 +160,7 @@ final class Services {
             return DockerAnswer.json(new Document().put("Warnings", null));
         }
         SpecReader.Read read = SpecReader.service(request.fields().json());
-        ServiceView service = find(request, 0);
+        ServiceView service = find(request);
         ServiceSpec stored = PlaceLabels.without(service.getSpec());
         DefaultNetwork missing = missingNetwork(request, read.spec());
         ServiceSpec spec = RoundTrip.returned(stored, RoundTrip.shown(stored, service.getDesiredTasks()),
@@ -201,6 +176,7 @@ final class Services {
                 .setSpec(named)
                 .setImageChoice(image.choice())
                 .setImageDigest(image.digest());
+        update.setSent(sent(request, update.getSpec(), service.getDesiredTasks()));
         RegistryAuth.of(request, image.name()).ifPresent(update::setRegistryLogin);
         return DockerAnswer.json(new Document().put("Warnings", warnings(read, missing,
                 request.call(ControlGrpc.getUpdateServiceMethod(), update.build()).getWarningsList())));

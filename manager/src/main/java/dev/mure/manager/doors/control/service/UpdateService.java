@@ -3,6 +3,7 @@ package dev.mure.manager.doors.control.service;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.SentFields;
 import dev.mure.manager.doors.control.image.AnonymousVolumes;
 import dev.mure.manager.planning.Arrivals;
 import dev.mure.manager.planning.CurrentSpec;
@@ -64,13 +65,15 @@ public record UpdateService(UpdateServiceRequest request,
         if (!sameImage || !TaskPolicies.onlyDiffer(before.getTask(), after.getTask())) {
             CurrentSpec current = new CurrentSpec(pending, service);
             return sameImage && current.continuesRun(TaskPolicies.with(after.getTask(), before.getTask()))
-                    ? newRevision(pending, service, after, login, digest, current.run(), List.of())
-                    : newRevision(pending, service, after, login, digest(before, after, digest), 0, List.of());
+                    ? newRevision(pending, service, after, login, digest, current.run(), List.of(),
+                            nowMillis)
+                    : newRevision(pending, service, after, login, digest(before, after, digest), 0, List.of(),
+                            nowMillis);
         }
         Optional<String> late = LatePorts.node(pending, service, before, after);
         return late.isPresent()
                 ? newRevision(pending, service, after.toBuilder().setTask(LatePorts.anew(after.getTask())).build(),
-                        login, digest, 0, List.of(LatePorts.warning(late.get())))
+                        login, digest, 0, List.of(LatePorts.warning(late.get())), nowMillis)
                 : change(pending, service, before, after, login, nowMillis);
     }
 
@@ -109,11 +112,12 @@ public record UpdateService(UpdateServiceRequest request,
 
     /** @param continuesRun the run of a job that goes on; 0 if none does */
     private Decided<UpdateServiceResponse> newRevision(ClusterState pending, Service service, ServiceSpec after,
-            GivenLogin login, String digest, long continuesRun, List<String> warnings) {
+            GivenLogin login, String digest, long continuesRun, List<String> warnings, long nowMillis) {
         long number = 1 + pending.revisionsOf(service.getId()).stream()
                 .mapToLong(Revision::getNumber)
                 .reduce(service.getRevision(), Math::max);
-        Revision revision = Revision.newBuilder()
+        SentFields sent = sentFields(pending, service, after, digest);
+        Revision revision = sent.into(Revision.newBuilder())
                 .setServiceId(service.getId())
                 .setNumber(number)
                 .setTask(after.getTask())
@@ -126,7 +130,7 @@ public record UpdateService(UpdateServiceRequest request,
         List<Mutation> mutations = new ArrayList<>(TaskPolicies.intoRevisions(pending, service, after.getTask()));
         mutations.add(Mutation.newBuilder().setPutRevision(
                 image.describe(revision, pending.currentRevision(service), request.getImageChoice())).build());
-        mutations.add(put(StoredSpec.into(service.toBuilder(), after).setRevision(number).build()));
+        mutations.add(put(pending, service, after, sent, number, nowMillis));
         mutations.addAll(login.kept(service.getId()));
         return decided(pending, service, Effect.NEW_REVISION, number, mutations, warnings);
     }
@@ -135,24 +139,31 @@ public record UpdateService(UpdateServiceRequest request,
             ServiceSpec after, GivenLogin login, long nowMillis) throws Refusal {
         List<Mutation> mutations = new ArrayList<>();
         boolean changed = !after.equals(before);
-        if (changed) {
+        if (changed || request.hasSent()) {
+            Optional<Revision> current = pending.currentRevision(service);
+            SentFields sent = sentFields(pending, service, after, current.map(Revision::getImageDigest).orElse(""));
             mutations.addAll(TaskPolicies.intoRevisions(pending, service, after.getTask()));
-            mutations.add(put(StoredSpec.into(service.toBuilder(), after).build()));
+            current.filter(revision -> !sent.into(revision.toBuilder()).build().equals(revision))
+                    .map(revision -> sent.into(revision.toBuilder())
+                            .setTask(TaskPolicies.with(revision.getTask(), after.getTask())))
+                    .ifPresent(revision -> mutations.add(Mutation.newBuilder().setPutRevision(revision).build()));
+            mutations.add(put(pending, service, after, sent, service.getRevision(), nowMillis));
             policyUnderWay(pending, service, before, after).ifPresent(mutations::add);
         }
+        int written = mutations.size();
         boolean resumes =
                 !request.getKeepPaused() && pending.rollout(service.getId()).filter(RolloutStates::paused).isPresent()
                         && (!changed || !onlyScales(before, after));
         if (resumes) {
             mutations.addAll(resume(NextState.of(pending, mutations, nowMillis), service.getId(), nowMillis));
         }
-        boolean resumed = !changed && !mutations.isEmpty();
+        boolean resumed = !changed && mutations.size() > written;
         mutations.addAll(login.kept(service.getId()));
         if (image.details().isPresent()) {
             NextState.of(pending, mutations, nowMillis).currentRevision(service).flatMap(image::widen)
                     .ifPresent(wider -> mutations.add(Mutation.newBuilder().setPutRevision(wider).build()));
         }
-        Effect other = mutations.isEmpty() ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
+        Effect other = !changed && mutations.size() == written ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
         return decided(pending, service, resumed ? Effect.RESUMED : other, service.getRevision(), mutations,
                 List.of());
     }
@@ -188,8 +199,23 @@ public record UpdateService(UpdateServiceRequest request,
                 .map(Revision::getImageDetails)).orElse(ImageDetails.getDefaultInstance());
     }
 
-    private static Mutation put(Service service) {
-        return Mutation.newBuilder().setPutService(service).build();
+    /** An update by another route than Docker's API keeps the record, which still holds for the fields that do not change. */
+    private SentFields sentFields(ClusterState pending, Service service, ServiceSpec after, String digest) {
+        if (request.hasSent()) {
+            return SentFields.of(pending, request.getSpec(), request.getSent(), after);
+        }
+        Optional<Revision> current = pending.currentRevision(service);
+        SentFields kept = SentFields.of(service, current);
+        return current.map(Revision::getImageDigest).equals(Optional.of(digest)) ? kept : kept.withoutImage();
+    }
+
+    private static Mutation put(ClusterState pending, Service service, ServiceSpec after, SentFields sent,
+            long revision, long nowMillis) {
+        return Mutation.newBuilder()
+                .setPutService(StoredSpec.into(sent.into(service.toBuilder()), after)
+                        .setRevision(revision)
+                        .setPrevious(StoredSpec.previous(pending, service, revision).setUpdatedClockMillis(nowMillis)))
+                .build();
     }
 
     private Decided<UpdateServiceResponse> decided(ClusterState pending, Service service, Effect effect,

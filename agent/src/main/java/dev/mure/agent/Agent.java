@@ -177,7 +177,8 @@ final class Agent {
                 traffic.start();
                 networks.begin(tasks, traffic);
                 dockerProxy.ifPresent(
-                        proxy -> proxy.start(nodeId, traffic::address, () -> cluster.record().managers(), overlays));
+                        proxy -> proxy.start(nodeId, nodeName, traffic::address, () -> cluster.record().managers(),
+                                overlays));
                 try {
                     runUntilItLeft(session, departure, networks);
                 } finally {

@@ -116,6 +116,12 @@ class DockerTranscriptIT {
         assertThat(inspect("w4", "{{.Status.Addr}}")).isEqualTo(HOSTS.network().host("w4").address());
         assertThat(inspect(container, "{{.Config.Labels}}"))
                 .contains("com.docker.stack.namespace:seen", "com.docker.swarm.task.id:" + task.getId());
+        assertThat(docker.type("docker ps -q --no-trunc --filter is-task=true").succeeded()).contains(container);
+        assertThat(docker.type("docker ps -q --no-trunc --filter is-task=false").succeeded()).doesNotContain(container);
+        assertThat(docker.type("docker ps -q --no-trunc --filter label=com.docker.swarm.task").succeeded())
+                .contains(container);
+        assertThat(docker.type("docker info --format '{{.Name}}'").succeeded().strip())
+                .isEqualTo(inspect("m1", "{{.Description.Hostname}}"));
 
         docker.type("docker stack rm --detach=false seen").succeeded();
         assertThat(cluster.control().tasks()).isEmpty();

@@ -15,6 +15,8 @@ import java.util.function.Supplier;
 final class ContainerHandler {
 
     private static final String NETWORK_ID = "NetworkID";
+    private static final String IS_TASK = "is-task";
+    private static final String TASK_LABEL = "com.docker.swarm.task.id";
 
     private final Backends backends;
     private final Supplier<Path> socket;
@@ -36,8 +38,21 @@ final class ContainerHandler {
     }
 
     Response list(Request request) throws ApiException {
-        boolean byNetwork = !Filters.of(request).get("network").isEmpty();
-        return inspect(byNetwork ? EngineNetworks.list(backends.engine()).withBridgesInFilter(request) : request);
+        Filters filters = Filters.of(request);
+        Optional<Boolean> isTask = filters.flag(IS_TASK);
+        Request forEngine = isTask.isEmpty() ? request : filters.without(IS_TASK).applyTo(request);
+        Response response = inspect(filters.get("network").isEmpty()
+                ? forEngine
+                : EngineNetworks.list(backends.engine()).withBridgesInFilter(forEngine));
+        if (isTask.isEmpty()) {
+            return response;
+        }
+        // The engine knows only the tasks of its own swarm as tasks.
+        JsonArray matching = new JsonArray();
+        JsonFields.objects(response.orThrow().json()).stream()
+                .filter(container -> JsonFields.object(container, "Labels").has(TASK_LABEL) == isTask.get())
+                .forEach(matching::add);
+        return response.withJson(matching);
     }
 
     Response inspect(Request request) throws ApiException {

@@ -69,9 +69,9 @@ public final class DockerSocketProxy implements AutoCloseable {
      * @param address the node's HOST:PORT for other agents
      * @param managers the addresses of all known managers
      */
-    public void start(String nodeId, Supplier<String> address, Supplier<List<String>> managers,
+    public void start(String nodeId, String nodeName, Supplier<String> address, Supplier<List<String>> managers,
             OverlayNetworks overlays) {
-        LocalNode node = new LocalNode(dataDir, nodeId, address, managers);
+        LocalNode node = new LocalNode(dataDir, nodeId, nodeName, address, managers);
         engine.ifPresent(this::copyPermissions);
         EpollServerDomainSocketChannel channel;
         try {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /** The {@code filters} parameter of a request: the values given for each key. */
@@ -52,6 +53,21 @@ record Filters(Map<String, List<String>> values) {
     boolean matchesAll(String key, JsonObject labels) {
         return get(key).stream().map(label -> label.split("=", 2)).allMatch(label -> labels.has(label[0])
                 && (label.length == 1 || JsonFields.string(labels, label[0]).equals(label[1])));
+    }
+
+    /** The value of a boolean filter; empty if it is absent or malformed, which the engine then reports. */
+    Optional<Boolean> flag(String key) {
+        return switch (String.join(",", get(key))) {
+            case "true", "1" -> Optional.of(true);
+            case "false", "0" -> Optional.of(false);
+            default -> Optional.empty();
+        };
+    }
+
+    Filters without(String key) {
+        Map<String, List<String>> others = new LinkedHashMap<>(values);
+        others.remove(key);
+        return new Filters(others);
     }
 
     Filters plus(String key, List<String> more) {

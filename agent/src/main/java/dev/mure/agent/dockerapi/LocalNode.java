@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param address the node's HOST:PORT for other agents; empty if it has none
  * @param managers the addresses of all known managers
  */
-record LocalNode(Path dataDir, String id, Supplier<String> address, Supplier<List<String>> managers) {
+record LocalNode(Path dataDir, String id, String name, Supplier<String> address, Supplier<List<String>> managers) {
 
     private static final String NOT_A_MANAGER = "This node is not a swarm manager. Worker nodes can't be used to view"
             + " or modify cluster state. Please run this command on a manager node or promote the current node to a"

@@ -71,6 +71,8 @@ final class SystemHandler {
     Response info(Request request) throws ApiException {
         Response response = backends.engine().call(request).orThrow();
         JsonObject info = response.json().getAsJsonObject();
+        // Portainer finds a node's agent by this name, which must be the host name that the managers show.
+        info.addProperty("Name", backends.node().name());
         info.add(SWARM, backends.node().isManager() ? managerInfo() : agentInfo(false, ""));
         return response.withJson(info);
     }

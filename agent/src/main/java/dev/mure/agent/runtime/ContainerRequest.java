@@ -23,14 +23,24 @@ import java.util.Optional;
  *            those of its own at which other nodes pass on connections to it
  * @param attachments
  *            to the networks of the spec
+ * @param name
+ *            of the container, for people
  */
 public record ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
         TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
-        List<IngressPort> endpointPorts, Attachments attachments) {
+        List<IngressPort> endpointPorts, Attachments attachments, String name) {
 
     public ContainerRequest {
         files = List.copyOf(files);
         endpointPorts = List.copyOf(endpointPorts);
+    }
+
+    /** One that is named by its slot. */
+    public ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
+            TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
+            List<IngressPort> endpointPorts, Attachments attachments) {
+        this(taskId, serviceId, serviceName, revision, slot, task, imageDigest, files, login, endpointPorts,
+                attachments, nameOf(serviceName, slot, taskId));
     }
 
     /** One without secrets, configs, published ports and networks that needs no login but the node's own. */
@@ -40,12 +50,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
                 List.of(), Attachments.NONE);
     }
 
-    /** `service.slot.task`: the container's name, for people. */
-    public String name() {
-        return nameOf(serviceName, slot, taskId);
-    }
-
-    /** How a task is called in full. */
+    /** Returns the full name of a task in a slot. */
     public static String nameOf(String serviceName, int slot, String taskId) {
         return serviceName + "." + slot + "." + taskId;
     }
@@ -54,7 +59,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
     public ContainerRequest with(ContainerSpec container) {
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
                 task.toBuilder().setContainer(container).build(), imageDigest, files, login, endpointPorts,
-                attachments);
+                attachments, name);
     }
 
     /** What the container is made of. */

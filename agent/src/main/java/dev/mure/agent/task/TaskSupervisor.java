@@ -165,8 +165,7 @@ final class TaskSupervisor implements Runnable {
     private List<TaskFile> files() throws RuntimeFailure {
         Assignment order = task.assignment();
         try {
-            return files.of(order,
-                    ContainerRequest.nameOf(order.getServiceName(), order.getSlot(), order.getTaskId()));
+            return files.of(order, name(order));
         } catch (UnusableFileException e) {
             throw new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, String.valueOf(e.getMessage()), e);
         }
@@ -179,7 +178,13 @@ final class TaskSupervisor implements Runnable {
                 Optional.of(order.getImageDigest()).filter(digest -> !digest.isEmpty()), files(),
                 order.hasRegistryLogin() ? Optional.of(RegistryLogins.of(order.getRegistryLogin())) : Optional.empty(),
                 order.getEndpointPortsList(),
-                networks.attach(order));
+                networks.attach(order), name(order));
+    }
+
+    private static String name(Assignment order) {
+        return order.getTaskName().isEmpty()
+                ? ContainerRequest.nameOf(order.getServiceName(), order.getSlot(), order.getTaskId())
+                : order.getTaskName();
     }
 
     /** Another one holds at once. Who stops because it is unhealthy has none. The shutdown delay counts towards it. */

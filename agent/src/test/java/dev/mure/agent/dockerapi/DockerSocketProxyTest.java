@@ -193,7 +193,7 @@ class DockerSocketProxyTest {
     @Test
     void describesAWorker() throws IOException {
         node.engine.on("GET /info", 200, "{'Name':'h','Swarm':{}}");
-        assertThat(node.call("GET /info")).startsWith("HTTP/1.1 200 ").contains("'Name':'h'", "'NodeAddr':'10.0.0.2'",
+        assertThat(node.call("GET /info")).startsWith("HTTP/1.1 200 ").contains("'Name':'node-1'", "'NodeAddr':'10.0.0.2'",
                 "'LocalNodeState':'active','ControlAvailable':false,'Error':''", "'Addr':'10.0.0.1:7370'");
     }
 

@@ -33,7 +33,7 @@ final class ProxyFixture implements AutoCloseable {
         engine = new StubBackend(directory.resolve("engine.sock")).on("GET /networks", 200, "[]");
         proxy = new DockerSocketProxy(DockerSocket.open(directory, Map.of()),
                 Optional.of(directory.resolve("engine.sock")), directory, timeouts);
-        proxy.start("n1", () -> "10.0.0.2:7373", () -> List.of("10.0.0.1:7370"), overlays);
+        proxy.start("n1", "node-1", () -> "10.0.0.2:7373", () -> List.of("10.0.0.1:7370"), overlays);
     }
 
     StubBackend manager() throws IOException {

@@ -40,6 +40,7 @@ final class ContainerLabels {
         labels.put(DOCKERS + "node.id", scope.nodeId());
         labels.put(DOCKERS + "service.id", request.serviceId());
         labels.put(DOCKERS + "service.name", request.serviceName());
+        labels.put(DOCKERS + "task", "");
         labels.put(DOCKERS + "task.id", request.taskId());
         labels.put(DOCKERS + "task.name", request.name());
         return labels;

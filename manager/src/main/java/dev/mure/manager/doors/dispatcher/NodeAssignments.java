@@ -7,6 +7,7 @@ import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.KnownPorts;
 import dev.mure.manager.state.limits.Parts;
 import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Assignment;
@@ -175,6 +176,9 @@ final class NodeAssignments {
                 .addAllAddresses(task.getAddressesList())
                 .setObserved(task.getStatus().getState())
                 .setContainer(task.getStatus().getContainer());
+        if (!task.getOnlyNodeId().isEmpty()) {
+            assignment.setTaskName(TaskName.of(state, task));
+        }
         NodeDescription agent = state.node(task.getNodeId()).map(Node::getDescription)
                 .orElseGet(NodeDescription::getDefaultInstance);
         state.service(task.getServiceId()).ifPresent(service -> addService(assignment, service, agent));

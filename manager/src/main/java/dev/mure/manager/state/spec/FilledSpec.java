@@ -64,7 +64,7 @@ public final class FilledSpec {
                     SpecTemplates.labels(service.getLabelsList()),
                     new TaskTemplate.Node(task.getNodeId(), nodeHostname(state, task), node.getOs(),
                             node.getArchitecture()),
-                    task.getId(), service.getName() + '.' + task.getSlot() + '.' + task.getId(), task.getSlot()));
+                    task.getId(), TaskName.of(state, task), task.getSlot()));
         } catch (IllegalArgumentException e) {
             return text;
         }

@@ -13,6 +13,7 @@ import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.VolumeDriver;
 import dev.mure.v1.VolumeOptions;
@@ -62,6 +63,14 @@ class FilledSpecTest {
     }
 
     /** Volumes are called by it, so what runs keeps what it got. */
+    @Test
+    void aTaskOfAGlobalServiceIsNamedByItsNode() {
+        Scenario web = Scenario.nodes(1).createGlobal("web:1").settle();
+        Task task = web.newest(1);
+
+        assertThat(FilledSpec.value(web.state(), task, "{{.Task.Name}}")).isEqualTo("web.n1." + task.getId());
+    }
+
     @ParameterizedTest
     @CsvSource({"false, raspberry", "true, n1"})
     void theNodesHostnameIsItsNameButForRevisionsFromBefore(boolean byName, String expected) {

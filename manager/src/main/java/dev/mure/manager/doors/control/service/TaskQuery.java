@@ -5,6 +5,7 @@ import dev.mure.manager.doors.api.Place;
 import dev.mure.manager.doors.control.Lookup;
 import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.Node;
@@ -13,7 +14,6 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskView;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Which tasks a client wants to see: by service, then slot, the newest first. */
@@ -65,15 +65,6 @@ record TaskQuery(ListTasksRequest request) {
                         || state.node(task.getNodeId()).map(Node::getName).filter(request.getNodesList()::contains)
                                 .isPresent())
                 && (request.getNamesCount() == 0
-                        || ServiceQuery.anyPrefix(request.getNamesList(), fullName(state, task)));
-    }
-
-    /** The name that Docker gives the task's container: one of a global service is named by its node. */
-    private static String fullName(ClusterState state, Task task) {
-        Optional<Service> service = state.service(task.getServiceId());
-        String place = service.filter(Service::hasGlobal).isPresent()
-                ? task.getOnlyNodeId()
-                : Integer.toString(task.getSlot());
-        return service.map(Service::getName).orElse("") + '.' + place + '.' + task.getId();
+                        || ServiceQuery.anyPrefix(request.getNamesList(), TaskName.of(state, task)));
     }
 }

@@ -1,0 +1,21 @@
+package dev.mure.manager.state.spec;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import java.util.Optional;
+
+/** The full name of a task and its container, as Docker forms it. */
+public final class TaskName {
+
+    private TaskName() {}
+
+    /** Returns {@code SERVICE.SLOT.ID}; a global service has the node's id in place of the slot. */
+    public static String of(ClusterState state, Task task) {
+        Optional<Service> service = state.service(task.getServiceId());
+        String place = service.filter(Service::hasGlobal).isPresent()
+                ? task.getOnlyNodeId()
+                : Integer.toString(task.getSlot());
+        return service.map(Service::getName).orElse("") + '.' + place + '.' + task.getId();
+    }
+}

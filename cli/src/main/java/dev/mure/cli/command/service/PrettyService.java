@@ -9,6 +9,7 @@ import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.PortEntry;
 import dev.mure.docker.ShareText;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.GenericResourceKind;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
@@ -236,8 +237,8 @@ final class PrettyService {
             text.append("\n  PIDs:\t\t").append(amounts.getPids());
         }
         for (GenericResource resource : amounts.getGenericResourcesList()) {
-            text.append("\n  ").append(resource.getDiscreteResourceSpec().getKind()).append(":\t\t")
-                    .append(resource.getDiscreteResourceSpec().getValue());
+            text.append("\n  ").append(GenericResourceKind.of(resource)).append(":\t\t")
+                    .append(GenericResourceKind.count(resource));
         }
     }
 

@@ -12,6 +12,7 @@ import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.ShellText;
 import dev.mure.spec.Constraints;
+import dev.mure.spec.GenericResourceKind;
 import dev.mure.v1.Action;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
@@ -195,7 +196,7 @@ final class NextStep {
                             "mure service update " + spec(unplaced.task()).getResources().getReservations()
                                     .getGenericResourcesList().stream()
                                     .map(resource -> "--generic-resource-rm "
-                                            + resource.getDiscreteResourceSpec().getKind() + ' ')
+                                            + GenericResourceKind.of(resource) + ' ')
                                     .collect(Collectors.joining()) + service.getName());
             case MAX_REPLICAS_REACHED -> new Step("add a node, or let one have more tasks of the service",
                     "mure service update --replicas-max-per-node "

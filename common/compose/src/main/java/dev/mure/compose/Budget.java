@@ -27,13 +27,13 @@ final class Budget {
 
     static ComposeException tooMuch(Place place) {
         return place.fault("written out, the files have more than " + MAX_VALUES + " values or "
-                + (MAX_CHARACTERS >> 20) + " MiB: split the stack");
+                + (MAX_CHARACTERS >> 20) + " MiB: split the stack").asFatal();
     }
 
     static void checkDepth(Place place, int depth) {
         if (depth > MAX_DEPTH) {
             throw new Place(place.file(), place.line())
-                    .fault("nested more than " + MAX_DEPTH + " deep: write it flatter");
+                    .fault("nested more than " + MAX_DEPTH + " deep: write it flatter").asFatal();
         }
     }
 }

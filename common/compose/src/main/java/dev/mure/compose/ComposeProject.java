@@ -1,17 +1,22 @@
 package dev.mure.compose;
 
 import com.google.protobuf.ByteString;
-import dev.mure.v1.StackService;
+import dev.mure.spec.SpecProblem;
+import dev.mure.spec.StackValidation;
 import dev.mure.v1.StackSpec;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.BiConsumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,6 +24,11 @@ import java.util.stream.Stream;
 public final class ComposeProject {
     private static final String STANDARD_INPUT = "-";
     private static final String SERVICES = "services";
+    /** Stands in for the name of the stack where the files have none. */
+    private static final String ANY_NAME = "STACK";
+    /** The beginning of a manager's message about one service, and about one of its ports. */
+    private static final Pattern ABOUT_A_SERVICE =
+            Pattern.compile("service (?<name>\\S+): (?<port>publish: (?=(?:port (?<number>\\d+))?))?");
 
     /**
      * What to read.
@@ -33,13 +43,19 @@ public final class ComposeProject {
             Path workingFolder,
             List<String> envFiles, List<String> profiles, boolean interpolate) {}
 
-    private final Loader loader = new Loader();
+    /** Of reading the files; the document lacks the keys that have them. */
+    private final Errors errors;
+    private final Loader loader;
+    /** By the name of the stack. */
+    private final Map<String, ProblemPlaces> places = new HashMap<>();
     private final Source source;
     private final Value document;
     /** With the services of all profiles. */
     private final Value whole;
 
-    private ComposeProject(Input input) {
+    private ComposeProject(Input input, Errors errors) {
+        this.errors = errors;
+        loader = new Loader(errors);
         Path folder = input.workingFolder().toAbsolutePath().normalize();
         Source shell =
                 new Source(folder, name -> Optional.ofNullable(input.environment().get(name)), input.interpolate(),
@@ -59,12 +75,18 @@ public final class ComposeProject {
         document = merged.with(SERVICES, services(merged.get(SERVICES), input.profiles()));
     }
 
-    /** Reads and checks all but the content of secrets and configs. */
+    /** Reads the files. Errors after which reading can go on are thrown by the methods that use the result, together with their own. */
     public static ComposeProject load(Input input) {
-        ComposeProject project = new ComposeProject(input);
+        Errors errors = new Errors();
+        ComposeProject project;
+        try {
+            project = new ComposeProject(input, errors);
+        } catch (ComposeException e) {
+            throw errors.endingWith(e);
+        }
         if (input.interpolate()) {
-            // For its faults and warnings, which are the same under any name.
-            project.stack("STACK", _ -> ByteString.EMPTY);
+            // For its warnings, which are the same under any name.
+            StackSpec _ = project.reader(ANY_NAME, errors.copy()).read(_ -> ByteString.EMPTY);
         }
         return project;
     }
@@ -76,6 +98,11 @@ public final class ComposeProject {
 
     /** All files as one, in long form, which means the same in any folder. The content of secrets is not in it. */
     public String config() {
+        Errors found = errors.copy();
+        if (source.interpolates()) {
+            StackSpec _ = reader(ANY_NAME, found).read(_ -> ByteString.EMPTY);
+        }
+        found.throwIfAny();
         Value services = document.get(SERVICES).mapEntries((_, service) -> ServiceKeys.KEYS
                 .ordered(service.withAny("depends_on", Forms.listedIfBare(service.get("depends_on")))));
         Value all = Loader.KEYS.ordered(document.with(SERVICES, services));
@@ -89,9 +116,26 @@ public final class ComposeProject {
                 : value;
     }
 
-    /** What the files say, as a stack of that name, with the content of its secrets and configs. */
+    /** What the files say, as a stack of that name, with the content of its secrets and configs. Checked as by {@link #check}. */
     public StackSpec stack(String name) {
-        return stack(name, file -> TaskFiles.content(file, loader.sourceOf(file, source)));
+        return stack(name, StackReader::check);
+    }
+
+    /** The same with other checks than the managers'. */
+    StackSpec stack(String name, BiConsumer<StackReader, StackSpec> checks) {
+        StackReader reader = reader(name, errors.copy());
+        StackSpec stack = reader.read(file -> TaskFiles.content(file, loader.sourceOf(file, source)));
+        checks.accept(reader, stack);
+        reader.errors().throwIfAny();
+        return stack;
+    }
+
+    /** Runs every check that needs no cluster. Files whose variables are not filled in can only be checked for their form. */
+    public void check() {
+        if (source.interpolates()) {
+            StackSpec _ = stack(name().filter(StackValidation::isName).orElse(ANY_NAME));
+        }
+        errors.throwIfAny();
     }
 
     /** The whole names of the services that are in no active profile. */
@@ -106,12 +150,20 @@ public final class ComposeProject {
         return source.warnings().lines();
     }
 
-    /** Where a service is written, as {@code compose.yml:12}; by its whole name in that stack. */
-    public Optional<String> placeOf(String stack, String service) {
-        Namespace namespace = new Namespace(stack, document, source.warnings());
-        return document.get(SERVICES).entries().entrySet().stream()
-                .filter(entry -> namespace.serviceName(entry.getKey()).equals(service))
-                .map(entry -> Wording.oneLine(entry.getValue().place().fileAndLine())).findFirst();
+    /** Adds file and line to a manager's message about a service of that stack, and names ports by their key. */
+    public String placed(String stack, String message) {
+        Matcher about = ABOUT_A_SERVICE.matcher(message);
+        if (!about.lookingAt()) {
+            return message;
+        }
+        boolean port = about.group("port") != null;
+        Place place = places.computeIfAbsent(stack, _ -> new ProblemPlaces(new Namespace(stack, document, new Warnings())))
+                .of(new SpecProblem.Location(SpecProblem.Kind.SERVICE, about.group("name"), port ? "endpoint.ports" : "",
+                        Objects.requireNonNullElse(about.group("number"), "")));
+        if (place.equals(Place.NONE)) {
+            return message;
+        }
+        return Wording.oneLine(port ? place.says(message.substring(about.end())) : place.fileAndLine() + ": " + message);
     }
 
     private List<Value> documents(String file, Input input, Source shell) {
@@ -137,26 +189,17 @@ public final class ComposeProject {
         List<String> profiles = given.isEmpty()
                 ? Stream.of(source.variable("COMPOSE_PROFILES").orElse("").split(",")).map(String::strip).toList()
                 : given;
-        Value active = Dependencies.active(all, Set.copyOf(profiles), source);
+        Value active = Dependencies.active(all, Set.copyOf(profiles), source, errors);
         if (active.entries().isEmpty()) {
             throw all.fault("all are turned off: add --profile " + known.iterator().next());
         }
         return source.interpolates()
-                ? active.mapEntries((_, service) -> Environment.resolved(service, loader.sourceOf(service, source)))
+                ? active.mapEntries((_, service) -> errors
+                        .attempt(() -> Environment.resolved(service, loader.sourceOf(service, source))).orElse(service))
                 : active;
     }
 
-    private StackSpec stack(String name, Function<Value, ByteString> contents) {
-        Namespace namespace = new Namespace(name, document, source.warnings());
-        Stream.of("networks", "volumes", "secrets", "configs").forEach(namespace::warnOfExternals);
-        Set<String> awaited = Dependencies.awaited(document.get(SERVICES));
-        StackSpec.Builder stack = StackSpec.newBuilder().setName(name);
-        document.get(SERVICES).entries().forEach((key, service) -> stack.addServices(StackService.newBuilder()
-                .setSpec(new ServiceReader(service, namespace).read(key, awaited.contains(key)))
-                .addAllDependsOn(Dependencies.of(service, namespace))));
-        return stack.addAllNetworks(Networks.own(stack.getServicesList(), namespace))
-                .addAllSecrets(TaskFiles.own(TaskFiles.SECRETS, namespace, contents))
-                .addAllConfigs(TaskFiles.own(TaskFiles.CONFIGS, namespace, contents))
-                .build();
+    private StackReader reader(String name, Errors found) {
+        return new StackReader(new Namespace(name, document, source.warnings()), found);
     }
 }

@@ -1,12 +1,8 @@
 package dev.mure.compose;
 
 import java.util.Collections;
-import java.util.HashSet;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedMap;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -24,57 +20,29 @@ final class Dependencies {
     private Dependencies() {}
 
     /** The services that these profiles turn on, each depending only on such ones. */
-    static Value active(Value services, Set<String> profiles, Source source) {
+    static Value active(Value services, Set<String> profiles, Source source, Errors errors) {
         Value active = services.filter(service -> service.get("profiles").items().isEmpty() || profiles.contains("*")
                 || !Collections.disjoint(profiles, service.get("profiles").texts()))
                 .mapEntries((_, service) -> service.without("profiles"));
         if (!source.interpolates()) {
             return active;
         }
-        Value result =
-                active.mapEntries((_, service) -> service.withAny(KEY, service.get(KEY).mapEntries((name, how) -> {
-                    KEYS.warn(how, source.warnings());
-                    if (!active.has(name) && !how.get("required").text().equals("false")) {
-                        throw missing(name, how, services);
-                    }
-                    return active.has(name) ? how : how.emptied();
-                }).filter(Value::isGiven)));
-        Set<String> checked = new HashSet<>();
-        result.entries().keySet().forEach(name -> checkForCircle(name, result, checked));
-        return result;
+        return active.mapEntries((own, service) -> service.withAny(KEY, service.get(KEY).mapEntries((name, how) -> {
+            KEYS.warn(how, source.warnings());
+            if (!active.has(name) && !how.get("required").text().equals("false")) {
+                errors.add(missing(name, how, services.without(own)));
+            }
+            return active.has(name) ? how : how.emptied();
+        }).filter(Value::isGiven)));
     }
 
+    /** @param services all but the one that has the dependency */
     private static ComposeException missing(String name, Value how, Value services) {
         return how.fault(services.has(name)
                 ? Wording.quoted(name) + " is turned off: add --profile "
                         + services.get(name).get("profiles").texts().getFirst()
                 : "there is no service " + Wording.quoted(name) + ": "
                         + Wording.advice(name, services.entries().keySet(), "leave it out"));
-    }
-
-    /** Depth first, and without recursion: a chain may be as long as the stack. */
-    private static void checkForCircle(String first, Value services, Set<String> checked) {
-        SequencedMap<String, Iterator<String>> waiting = new LinkedHashMap<>();
-        waiting.put(first, names(services.get(first)).iterator());
-        while (!waiting.isEmpty()) {
-            Map.Entry<String, Iterator<String>> last = waiting.lastEntry();
-            if (!last.getValue().hasNext()) {
-                checked.add(last.getKey());
-                waiting.remove(last.getKey());
-                continue;
-            }
-            String next = last.getValue().next();
-            if (waiting.containsKey(next)) {
-                String circle = waiting.keySet().stream().dropWhile(name -> !name.equals(next))
-                        .collect(Collectors.joining(", "));
-                throw services.get(last.getKey()).get(KEY).get(next)
-                        .fault("these wait for each other: " + Wording.shortened(circle)
-                                + ": leave one dependency out");
-            }
-            if (!checked.contains(next)) {
-                waiting.put(next, names(services.get(next)).iterator());
-            }
-        }
     }
 
     private static Set<String> names(Value service) {

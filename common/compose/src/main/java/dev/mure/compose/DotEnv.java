@@ -9,7 +9,8 @@ final class DotEnv {
     private static final Pattern NOTHING = Pattern.compile("\\h*+(?:#[^\\n]*+)?(?:\\n|\\z)");
     private static final Pattern KEY = Pattern.compile("\\h*+(?:export\\h++)?([\\p{L}\\p{N}_.\\[\\]-]++)\\h*+([=:]?)");
     private static final Pattern QUOTE = Pattern.compile("\\h*+([\"'])");
-    private static final Pattern UNQUOTED = Pattern.compile("[^\\n]*?(?=\\h#|\\n|\\z)");
+    private static final Pattern UNQUOTED = Pattern.compile("\\h*+([^\\n]*?)(?= #|\\n|\\z)");
+    private static final Pattern OCTAL = Pattern.compile("0[0-3][0-7]{2}");
 
     private final String text;
     private final Matcher matcher;
@@ -46,7 +47,12 @@ final class DotEnv {
         } else if (take(QUOTE)) {
             values.put(key, quoted(matcher.group(1).charAt(0), place));
         } else if (take(UNQUOTED)) {
-            values.put(key, Interpolation.of(matcher.group().strip(), place, source));
+            String value = matcher.group(1).strip();
+            if (value.startsWith("#") && matcher.start(1) > matcher.start()) {
+                source.warnings().add(place, "the text from # on is the value of " + key
+                        + ", as with Compose: for an empty value with a comment, write \"\" before it");
+            }
+            values.put(key, Interpolation.of(value, place, source));
         }
         if (!take(NOTHING)) {
             throw place.fault("expected KEY=VALUE, with no blank in the key and nothing after a closing quote");
@@ -60,6 +66,10 @@ final class DotEnv {
             if (character == quote) {
                 moveTo(i + 1);
                 return quote == '"' ? Interpolation.of(value.toString(), place, source) : value.toString();
+            } else if (character == '\\' && quote == '"'
+                    && matcher.usePattern(OCTAL).region(i + 1, text.length()).lookingAt()) {
+                value.append((char) Integer.parseInt(matcher.group(), 8));
+                i += matcher.group().length();
             } else if (character == '\\' && i + 1 < text.length()) {
                 value.append(escaped(text.charAt(++i), quote));
             } else {
@@ -74,6 +84,10 @@ final class DotEnv {
             return character == quote ? "'" : "\\" + character;
         }
         return switch (character) {
+            case 'a' -> "\007";
+            case 'b' -> "\b";
+            case 'f' -> "\f";
+            case 'v' -> "\013";
             case 'n' -> "\n";
             case 'r' -> "\r";
             case 't' -> "\t";

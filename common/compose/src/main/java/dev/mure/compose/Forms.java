@@ -60,8 +60,8 @@ final class Forms {
     /** A later file adds to it, and replaces the entries that have an identity in common with one of its own. */
     static Form list(Form item, Function<Value, List<String>> identities) {
         Form list = (value, source) -> value.as(value.items().stream()
-                .filter(one -> one.isGiven() && !(one.isText() && one.text().isEmpty()))
-                .map(one -> item.read(one, source)).toList());
+                .filter(one -> one.isGiven() && !(one.isText() && one.text().isEmpty())).toList())
+                .mapItems(one -> item.read(one, source));
         return list.merged((earlier, later) -> {
             Set<String> replaced = later.items().stream().filter(Value::isMapping)
                     .flatMap(one -> identities.apply(one).stream()).collect(Collectors.toSet());

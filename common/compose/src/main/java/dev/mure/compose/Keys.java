@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -26,7 +28,7 @@ final class Keys implements Form {
     private final Map<String, Form> forms = new LinkedHashMap<>();
     private final Map<String, List<FieldDescriptor>> paths = new LinkedHashMap<>();
     private final Set<String> synonyms = new HashSet<>();
-    private final Map<String, String> idle = new HashMap<>();
+    private final Map<String, Function<Value, String>> idle = new HashMap<>();
 
     Keys(Descriptor type) {
         this.type = type;
@@ -67,8 +69,13 @@ final class Keys implements Form {
 
     /** Keys that have no effect here. */
     Keys idle(String why, String... keys) {
+        return idle((_, _) -> why, List.of(keys));
+    }
+
+    /** The same, with a reason that depends on the key and its value. */
+    Keys idle(BiFunction<String, Value, String> why, List<String> keys) {
         for (String key : keys) {
-            idle.put(key, why);
+            idle.put(key, value -> why.apply(key, value));
             key(key, Forms.ANY);
         }
         return this;
@@ -97,20 +104,36 @@ final class Keys implements Form {
     /** Sets the fields that the long form has keys for, and names the keys without effect. */
     <B extends Message.Builder> B fill(Value mapping, B message, Warnings warnings) {
         warn(mapping, warnings);
+        Errors errors = new Errors();
         paths.forEach((key, path) -> {
             if (mapping.has(key)) {
-                set(key, mapping.get(key), path, message, warnings);
+                errors.run(() -> set(key, mapping.get(key), path, message, warnings));
             }
         });
+        errors.throwIfAny();
         return message;
+    }
+
+    /** Returns the values from which {@link #fill} sets the field at a path of schema names. */
+    List<Value> sourcesOf(Value mapping, List<String> field) {
+        List<Value> sources = new ArrayList<>();
+        paths.forEach((key, path) -> {
+            List<String> names = path.stream().map(FieldDescriptor::getName).toList();
+            if (mapping.has(key) && names.equals(field.subList(0, Math.min(names.size(), field.size())))) {
+                sources.addAll(forms.get(key) instanceof Keys keys && names.size() < field.size()
+                        ? keys.sourcesOf(mapping.get(key), field.subList(names.size(), field.size()))
+                        : List.of(mapping.get(key)));
+            }
+        });
+        return sources;
     }
 
     /** One that is turned off asks for nothing. */
     void warn(Value mapping, Warnings warnings) {
         mapping.entries().forEach((key, value) -> {
-            String why = idle.get(key);
+            Function<Value, String> why = idle.get(key);
             if (why != null && !(value.isText() && value.text().equals("false"))) {
-                warnings.noEffect(value, why);
+                warnings.noEffect(value, why.apply(value));
             }
         });
     }

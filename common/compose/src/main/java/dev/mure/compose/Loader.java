@@ -35,6 +35,13 @@ final class Loader {
     /** By the names of included files, which have variables of their own. */
     private final Map<String, Source> included = new HashMap<>();
 
+    private final Errors errors;
+
+    /** @param errors gets the errors of services, which then lack the keys that have them */
+    Loader(Errors errors) {
+        this.errors = errors;
+    }
+
     /** With the variables of these files, or without any those of {@code .env}, behind the ones it has. */
     static Source withVariables(Source source, List<Value> files) {
         boolean usual = files.isEmpty() && Files.isRegularFile(source.folder().resolve(".env"));
@@ -64,10 +71,15 @@ final class Loader {
     Value merge(List<Value> documents, Source source) {
         Value merged = Value.of(Map.of());
         for (Value written : documents) {
-            Value document = KEYS.read(interpolated(written.without(SERVICES), source), source);
-            Value services = written.get(SERVICES);
-            Value own = services
-                    .mapEntries((_, service) -> Forms.isReset(service) ? service : service(service, services, source));
+            // Without its declarations, every service would seem to be wrong: such errors end the reading.
+            Errors topLevel = new Errors();
+            Value document = topLevel.attempt(() -> KEYS.read(interpolated(written.without(SERVICES), source), source))
+                    .orElse(Value.NOTHING);
+            Value services = topLevel.attempt(() -> written.get(SERVICES)).orElse(Value.NOTHING);
+            Value own = topLevel.attempt(() -> services.mapEntries(
+                    (name, service) -> Forms.isReset(service) ? service : service(name, services, source)))
+                    .orElse(Value.NOTHING);
+            topLevel.throwIfAny();
             Value later = KEYS.merge(includes(document.get("include"), source),
                     document.without("include").with(SERVICES, own));
             Value earlier = merged.get(SERVICES)
@@ -80,11 +92,18 @@ final class Loader {
         return Forms.withoutResets(merged);
     }
 
-    private Value service(Value written, Value neighbours, Source source) {
-        Value service = ServiceKeys.FORM.read(interpolated(written, source), source);
-        if (!service.has("extends")) {
-            return service;
-        }
+    private Value service(String name, Value neighbours, Source source) {
+        Value written = neighbours.get(name);
+        Map<String, Value> keys = new LinkedHashMap<>();
+        errors.attempt(written::entries).orElse(Map.of()).forEach((key, value) -> errors.run(() -> keys
+                .putAll(ServiceKeys.FORM.read(interpolated(written.as(Map.of(key, value)), source), source).entries())));
+        Value service = written.as(keys);
+        return service.has("extends")
+                ? errors.attempt(() -> extended(name, service, neighbours, source)).orElse(service.without("extends"))
+                : service;
+    }
+
+    private Value extended(String own, Value service, Value neighbours, Source source) {
         Value reference = ServiceKeys.EXTENDS.read(service.get("extends").orUnder("service"), source);
         Value file = reference.get("file");
         Value others = file.isGiven()
@@ -93,13 +112,14 @@ final class Loader {
         String name = reference.required("service").text();
         if (!others.has(name)) {
             throw reference.fault("there is no service " + Wording.quoted(name) + ": "
-                    + Wording.advice(name, others.entries().keySet(), "say with file where it is"));
+                    + Wording.advice(name, (file.isGiven() ? others : others.without(own)).entries().keySet(),
+                            "say with file where it is"));
         }
         Value base = others.get(name);
         source.budget().spend(base);
         return ServiceKeys.FORM.merge(within(base.place(), reference,
                 () -> Forms.withoutResets(
-                        service(base, others, file.isGiven() ? source.beside(source.path(file)) : source))),
+                        service(name, others, file.isGiven() ? source.beside(source.path(file)) : source))),
                 service.without("extends"));
     }
 
@@ -143,10 +163,12 @@ final class Loader {
         if (!open.add(target)) {
             throw reference.fault("leads back to itself: leave it out");
         }
-        Budget.checkDepth(reference.place(), open.size());
-        Value read = reading.get();
-        open.remove(target);
-        return read;
+        try {
+            Budget.checkDepth(reference.place(), open.size());
+            return reading.get();
+        } finally {
+            open.remove(target);
+        }
     }
 
     private static Value interpolated(Value written, Source source) {

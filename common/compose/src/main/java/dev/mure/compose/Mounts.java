@@ -79,7 +79,7 @@ final class Mounts {
                         mount.with("bind", mount.get("bind").with("propagation", option));
                 case "cached", "delegated", "consistent" -> mount;
                 case "exec", "noexec", "nosuid", "nodev", "noatime" -> {
-                    warnings.add(text.place(), "the option " + option + " has no effect");
+                    warnings.add(text.place(), "the option " + option + " has no effect" + Isolation.mountOption(option));
                     yield mount;
                 }
                 default -> throw text.invalid("ro, rw, nocopy or a propagation such as rslave after the second colon");
@@ -99,7 +99,11 @@ final class Mounts {
         // Files for Docker have both, since it heeds only the mount.
         mounts.forEach(mount -> memory.remove(target(mount)));
         memory.values().forEach(text -> mounts.add(tmpfs(text, namespace.warnings())));
-        return mounts.stream().map(mount -> read(mount, namespace)).toList();
+        Errors errors = new Errors();
+        List<Mount> read =
+                mounts.stream().flatMap(mount -> errors.attempt(() -> read(mount, namespace)).stream()).toList();
+        errors.throwIfAny();
+        return read;
     }
 
     /** {@code /run:size=64m,mode=1777} */

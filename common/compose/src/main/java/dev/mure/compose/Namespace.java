@@ -47,7 +47,10 @@ record Namespace(String stack, Value document, Warnings warnings, Budget budget)
         document.get(section).parts().stream().filter(Namespace::isExternal)
                 .flatMap(declaration -> declaration.without("external").without("name").without("driver").parts()
                         .stream())
-                .forEach(value -> warnings.noEffect(value, "what is external is used as it is"));
+                .forEach(value -> warnings.noEffect(value, "what is external is used as it is"
+                        + (value.place().key().equals("internal") && Scalars.truth(value)
+                                ? ": unless the network was created as internal, its containers reach the outside"
+                                : "")));
     }
 
     /** Its name in the cluster. */

@@ -1,5 +1,6 @@
 package dev.mure.compose;
 
+import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkAttachment;
 import dev.mure.v1.StackNetwork;
@@ -14,7 +15,6 @@ import java.util.stream.Collectors;
 /** A service's {@code networks} and {@code network_mode}, and the top-level {@code networks}. */
 final class Networks {
     static final String DEFAULT = "default";
-    static final String HOST = "host";
 
     private static final String CHOSEN = "addresses are chosen by the cluster";
     private static final Keys RANGE =
@@ -38,23 +38,27 @@ final class Networks {
 
     private Networks() {}
 
-    static boolean isOnHost(Value service) {
-        return service.get("network_mode").text().equals(HOST);
+    /** Tells whether {@code network_mode} can name a network; it then excludes other networks and published ports. */
+    static boolean isMode(String network) {
+        return network.equals(BuiltInNetworks.HOST) || network.equals(BuiltInNetworks.NONE);
     }
 
-    static List<NetworkAttachment> of(String name, Value service, Namespace namespace) {
+    static List<NetworkAttachment> of(String name, Value service, Namespace namespace, Errors errors) {
         Value networks = service.get("networks");
-        if (isOnHost(service)) {
+        String mode = service.get("network_mode").text();
+        if (isMode(mode)) {
             if (!networks.entries().isEmpty()) {
-                throw networks.fault("not possible with network_mode: host: keep one of the two");
+                throw networks.fault("not possible with network_mode: " + mode + ": keep one of the two");
             }
-            return List.of(NetworkAttachment.newBuilder().setTarget(HOST).build());
+            return List.of(NetworkAttachment.newBuilder().setTarget(mode).build());
         }
-        if (!service.get("network_mode").text().isEmpty()) {
-            namespace.warnings().noEffect(service.get("network_mode"), "only host has one");
+        if (!mode.isEmpty()) {
+            namespace.warnings().noEffect(service.get("network_mode"), Isolation.networkMode(mode));
         }
         Map<String, Value> joined = networks.entries().isEmpty() ? Map.of(DEFAULT, networks) : networks.entries();
-        return joined.entrySet().stream().map(entry -> attachment(name, entry.getKey(), entry.getValue(), namespace))
+        return joined.entrySet().stream()
+                .flatMap(entry -> errors.attempt(() -> attachment(name, entry.getKey(), entry.getValue(), namespace))
+                        .stream())
                 .sorted(Comparator.comparing(NetworkAttachment::getTarget)).toList();
     }
 
@@ -65,22 +69,23 @@ final class Networks {
         NetworkAttachment.Builder attachment =
                 ATTACHMENT.fill(value, NetworkAttachment.newBuilder(), namespace.warnings())
                         .setTarget(namespace.name(key, network));
-        if (!attachment.getTarget().equals(HOST)) {
+        if (!BuiltInNetworks.contains(attachment.getTarget())) {
             attachment.addAliases(service);
         }
         return Extension.apply(value.get(Extension.KEY), attachment).build();
     }
 
     /** The stack's own networks; as with Docker, only those that a service is in. */
-    static List<StackNetwork> own(List<StackService> services, Namespace namespace) {
+    static List<StackNetwork> own(List<StackService> services, Namespace namespace, Errors errors) {
         Set<String> used = services.stream().flatMap(service -> service.getSpec().getTask().getNetworksList().stream())
-                .map(NetworkAttachment::getTarget).filter(name -> !name.equals(HOST)).collect(Collectors.toSet());
+                .map(NetworkAttachment::getTarget).filter(name -> !name.equals(BuiltInNetworks.HOST))
+                .collect(Collectors.toSet());
         Value declared = namespace.document().get("networks");
         Map<String, StackNetwork> networks = new TreeMap<>();
         declared.with(DEFAULT, declared.get(DEFAULT)).entries().forEach((key, value) -> {
             String name = namespace.name(key, value);
             if (used.contains(name) && !Namespace.isExternal(value)) {
-                networks.putIfAbsent(name, network(name, value, namespace));
+                errors.run(() -> networks.putIfAbsent(name, network(name, value, namespace)));
             }
         });
         return List.copyOf(networks.values());

@@ -1,5 +1,6 @@
 package dev.mure.compose;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,7 @@ record Place(String file, int line, @Nullable Place parent, String key) {
     }
 
     ComposeException fault(String text) {
-        return new ComposeException(says(text));
+        return new ComposeException(List.of(new ComposeException.Entry(this, text)), false);
     }
 
     private String path() {

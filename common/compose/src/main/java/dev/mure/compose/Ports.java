@@ -22,7 +22,8 @@ final class Ports {
             .key("app_protocol", Forms.TEXT)
             .extended();
     static final Form FORM = Forms.list(KEYS.after(Forms.ANY), Ports::identity).after((list, source) -> list
-            .as(list.items().stream().flatMap(port -> spread(port, source)).toList()));
+            .as(list.mapItems(port -> port.as(spread(port, source).toList())).items().stream()
+                    .flatMap(ports -> ports.items().stream()).toList()));
 
     private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::");
 

@@ -109,11 +109,9 @@ final class ServiceKeys {
             .idle("it is for containers of Windows", "credential_spec", "isolation")
             .idle("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "pre_stop",
                     "provider", "use_api_socket")
-            .idle("services have no such setting", "annotations", "blkio_config", "cgroup", "cgroup_parent",
-                    "cgroupns_mode",
-                    "device_cgroup_rules", "devices", "domainname", "ipc", "mac_address", "oom_kill_disable", "pid",
-                    "runtime",
-                    "security_opt", "stdin_open", "storage_opt", "userns_mode", "uts", "volume_driver")
+            .idle(Isolation::reason, Isolation.keys())
+            .idle(Isolation.NO_SUCH_SETTING, "annotations", "device_cgroup_rules", "devices", "domainname",
+                    "mac_address", "oom_kill_disable", "pid", "stdin_open", "uts", "volume_driver")
             .extended();
     static final Form FORM = KEYS.merged(ServiceKeys::merge);
 

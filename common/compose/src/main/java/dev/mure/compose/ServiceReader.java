@@ -3,20 +3,25 @@ package dev.mure.compose;
 import dev.mure.docker.Capabilities;
 import dev.mure.docker.HostText;
 import dev.mure.docker.PortEntry;
+import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.HealthConfig;
+import dev.mure.v1.PlacementPreference;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.ResourceAmounts;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.SpreadOver;
+import dev.mure.v1.Ulimit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Makes the spec of a service from its long form. Of what Docker reads too, it makes what {@code docker stack deploy} sends, to the order of lists. */
@@ -28,9 +33,12 @@ final class ServiceReader {
     private final Value service;
     private final Namespace namespace;
     private final Warnings warnings;
+    private final Errors errors;
     private final ServiceSpec.Builder spec = ServiceSpec.newBuilder();
 
-    ServiceReader(Value service, Namespace namespace) {
+    /** @param errors gets the errors; the spec then lacks the keys that have them */
+    ServiceReader(Value service, Namespace namespace, Errors errors) {
+        this.errors = errors;
         this.service = service;
         this.namespace = namespace;
         this.warnings = namespace.warnings();
@@ -44,28 +52,34 @@ final class ServiceReader {
      */
     ServiceSpec read(String name, boolean awaited) {
         String image = service.get("image").text();
-        if (image.isEmpty()) {
-            throw service.fault(service.has("build")
-                    ? "has no image, and nothing is built here: build and push one, and name it with image"
-                    : "has no image: name one with image");
-        }
         Value deploy = namespace.labelled(service.get("deploy"));
-        ServiceKeys.KEYS.fill(namespace.labelled(service)
-                .with("deploy", deploy.with("labels", deploy.get("labels").with(IMAGE_LABEL, image))), spec, warnings);
+        errors.run(() -> ServiceKeys.KEYS.fill(namespace.labelled(service)
+                .with("deploy", deploy.with("labels", deploy.get("labels").with(IMAGE_LABEL, image))), spec, warnings));
         spec.setName(namespace.stack() + '_' + name);
-        mode(deploy.get("mode"), awaited);
+        errors.run(() -> mode(deploy.get("mode"), awaited));
         if (!deploy.has("restart_policy")) {
-            restart(service.get("restart"), awaited && !deploy.has("mode") ? "no" : "");
+            errors.run(() -> restart(service.get("restart"), awaited && !deploy.has("mode") ? "no" : ""));
         }
-        for (Value preference : deploy.get("placement").get("preferences").items()) {
-            spec.getTaskBuilder().getPlacementBuilder().addPreferencesBuilder().getSpreadBuilder()
-                    .setSpreadDescriptor(preference.required("spread").text());
-        }
-        spec.getTaskBuilder().addAllNetworks(Networks.of(name, service, namespace));
+        each(deploy.get("placement").get("preferences"), preference -> spec.getTaskBuilder().getPlacementBuilder()
+                .addPreferences(PlacementPreference.newBuilder()
+                        .setSpread(SpreadOver.newBuilder().setSpreadDescriptor(preference.required("spread").text()))));
+        errors.run(() -> spec.getTaskBuilder().addAllNetworks(Networks.of(name, service, namespace, errors)));
         container(spec.getTaskBuilder().getContainerBuilder());
-        limits();
-        ports(service.get("ports"));
-        return Extension.apply(service.get(Extension.KEY).without(KEEP_ORDER), spec).build();
+        errors.run(this::limits);
+        errors.run(() -> ports(service.get("ports")));
+        errors.run(() -> Extension.apply(service.get(Extension.KEY).without(KEEP_ORDER), spec));
+        return spec.build();
+    }
+
+    /** Returns the error of a service without an image. */
+    static ComposeException noImage(Value service) {
+        return service.fault(service.has("build")
+                ? "has no image, and nothing is built here: build and push one, and name it with image"
+                : "has no image: name one with image");
+    }
+
+    private void each(Value list, Consumer<Value> step) {
+        list.items().forEach(item -> errors.run(() -> step.accept(item)));
     }
 
     private void mode(Value mode, boolean awaited) {
@@ -114,17 +128,16 @@ final class ServiceReader {
     }
 
     private void container(ContainerSpec.Builder container) {
-        container.addAllEnv(ordered(service.get("environment").entries().entrySet().stream()
+        errors.run(() -> container.addAllEnv(ordered(service.get("environment").entries().entrySet().stream()
                 .filter(variable -> variable.getValue().isGiven())
-                .map(variable -> variable.getKey() + '=' + variable.getValue().text()), String::compareTo));
-        container.addAllMounts(Mounts.of(service, namespace));
-        service.get("secrets").items().forEach(secret -> container.addSecrets(TaskFiles.secret(secret, namespace)));
-        service.get("configs").items().forEach(config -> container.addConfigs(TaskFiles.config(config, namespace)));
-        service.get("extra_hosts").items()
-                .forEach(host -> container.addHosts(Scalars.parse(host, HostText::parseWithAliases)));
-        new TreeMap<>(service.get("ulimits").entries()).forEach((name, limit) -> container.addUlimitsBuilder()
-                .setName(name)
-                .setSoft(Scalars.number(limit.required("soft"))).setHard(Scalars.number(limit.required("hard"))));
+                .map(variable -> variable.getKey() + '=' + variable.getValue().text()), String::compareTo)));
+        errors.run(() -> container.addAllMounts(Mounts.of(service, namespace)));
+        each(service.get("secrets"), secret -> container.addSecrets(TaskFiles.secret(secret, namespace)));
+        each(service.get("configs"), config -> container.addConfigs(TaskFiles.config(config, namespace)));
+        each(service.get("extra_hosts"), host -> container.addHosts(Scalars.parse(host, HostText::parseWithAliases)));
+        new TreeMap<>(service.get("ulimits").entries()).forEach((name, limit) -> errors.run(() -> container
+                .addUlimits(Ulimit.newBuilder().setName(name).setSoft(Scalars.number(limit.required("soft")))
+                        .setHard(Scalars.number(limit.required("hard"))))));
         if (Scalars.truth(service.get("healthcheck").get("disable"))) {
             container.setHealth(HealthConfig.newBuilder().addTest("NONE"));
         }
@@ -155,11 +168,14 @@ final class ServiceReader {
     }
 
     private void ports(Value ports) {
-        if (!Networks.isOnHost(service)) {
+        String mode = service.get("network_mode").text();
+        if (!Networks.isMode(mode)) {
             PortEntry.write(spec, ordered(ports.items().stream().map(port -> Ports.read(port, warnings)),
                     Comparator.comparingInt(PortEntry::published)));
         } else if (!ports.items().isEmpty()) {
-            warnings.noEffect(ports, "with network_mode: host the program opens its ports on the node itself");
+            warnings.noEffect(ports, mode.equals(BuiltInNetworks.HOST)
+                    ? "with network_mode: host the program opens its ports on the node itself"
+                    : "with network_mode: none nothing reaches the container");
         }
     }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.Message;
 import dev.mure.docker.HostText;
 import dev.mure.docker.PortEntry;
 import dev.mure.docker.StackLabel;
+import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.Mount;
@@ -65,8 +66,10 @@ final class ServiceWriter {
 
     /** What is still to be said. */
     private Value rest(Value service) {
-        return Extension.between(ShortSpec.of(new ServiceReader(service, declarations.namespace()).read(name, false)),
-                spec);
+        Errors errors = new Errors();
+        ServiceSpec read = new ServiceReader(service, declarations.namespace(), errors).read(name, false);
+        errors.throwIfAny();
+        return Extension.between(ShortSpec.of(read), spec);
     }
 
     private Value longForm() {
@@ -113,12 +116,11 @@ final class ServiceWriter {
     private Value withNetworks(Value service) {
         Map<String, Value> networks = new LinkedHashMap<>();
         for (NetworkAttachment network : spec.getTask().getNetworksList()) {
-            boolean host = network.getTarget().equals(Networks.HOST);
-            if (host && PortEntry.of(spec).isEmpty()) {
-                return service.with("network_mode", Networks.HOST);
+            if (Networks.isMode(network.getTarget()) && PortEntry.of(spec).isEmpty()) {
+                return service.with("network_mode", network.getTarget());
             }
             List<String> aliases = new ArrayList<>(network.getAliasesList());
-            boolean usual = aliases.remove(name) || host;
+            boolean usual = aliases.remove(name) || BuiltInNetworks.contains(network.getTarget());
             networks.put(declarations.used("networks", network.getTarget()), usual
                     ? EMPTY.withAny("aliases", list(aliases, Value::of))
                     : EMPTY.with(Extension.KEY, EMPTY.with("aliases", list(aliases, Value::of))));

@@ -73,9 +73,10 @@ final class TaskFiles {
     }
 
     /** The stack's own secrets or configs. */
-    static List<StackFile> own(String section, Namespace namespace, Function<Value, ByteString> contents) {
+    static List<StackFile> own(String section, Namespace namespace, Function<Value, ByteString> contents,
+            Errors errors) {
         Map<String, StackFile> files = new TreeMap<>();
-        namespace.document().get(section).entries().forEach((key, value) -> {
+        namespace.document().get(section).entries().forEach((key, value) -> errors.run(() -> {
             boolean external = Namespace.isExternal(value);
             if (!external
                     && Stream.of("file", "environment", "content", Extension.KEY).filter(value::has).count() != 1) {
@@ -91,7 +92,7 @@ final class TaskFiles {
                     throw value.fault("another one is called " + Wording.quoted(file.getName()) + " too: rename one");
                 }
             }
-        });
+        }));
         return List.copyOf(files.values());
     }
 

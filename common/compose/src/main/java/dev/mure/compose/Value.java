@@ -171,13 +171,20 @@ record Value(Place place, Content content, Merging merging) {
         return isMapping() ? this : as(Map.of(key, this));
     }
 
+    /** Fails with the errors of all items. */
     Value mapItems(UnaryOperator<Value> change) {
-        return as(items().stream().map(change).toList());
+        Errors errors = new Errors();
+        List<Value> items = items().stream().flatMap(item -> errors.attempt(() -> change.apply(item)).stream()).toList();
+        errors.throwIfAny();
+        return as(items);
     }
 
+    /** Fails with the errors of all entries. */
     Value mapEntries(BiFunction<String, Value, Value> change) {
+        Errors errors = new Errors();
         Map<String, Value> entries = new LinkedHashMap<>();
-        entries().forEach((key, value) -> entries.put(key, change.apply(key, value)));
+        entries().forEach((key, value) -> errors.run(() -> entries.put(key, change.apply(key, value))));
+        errors.throwIfAny();
         return as(entries);
     }
 

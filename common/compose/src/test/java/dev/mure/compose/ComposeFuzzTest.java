@@ -55,7 +55,11 @@ class ComposeFuzzTest {
 
     /** Of what is taken, the config is taken too, and is its own config. */
     private static void read(String yaml, Path folder) {
-        String config = Sample.piped(yaml, folder, Sample.SHELL).config();
+        ComposeProject project = Sample.piped(yaml, folder, Sample.SHELL);
+        if (!yaml.contains("file")) {
+            project.check();
+        }
+        String config = project.config();
         assertThatCode(() -> assertThat(Sample.piped(config, folder, Map.of()).config()).isEqualTo(config))
                 .doesNotThrowAnyException();
     }

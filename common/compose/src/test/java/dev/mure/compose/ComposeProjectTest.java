@@ -28,8 +28,9 @@ class ComposeProjectTest {
 
         assertThat(load(yaml, true).name()).contains("beside-too");
         assertThat(load(yaml, true, "first", "second").name()).contains("first-second-none");
-        assertThat(load(yaml, true).placeOf("shop", "shop_web")).contains("app/compose.yml:3");
-        assertThat(load(yaml, true).placeOf("shop", "shop_db")).isEmpty();
+        assertThat(load(yaml, true).placed("shop", "service shop_web: a"))
+                .isEqualTo("app/compose.yml:3: service shop_web: a");
+        assertThat(load(yaml, true).placed("shop", "service shop_db: a")).isEqualTo("service shop_db: a");
     }
 
     @Test

@@ -121,7 +121,9 @@ class ComposeWriterTest {
     }
 
     private StackSpec again(StackSpec stack) {
-        return Sample.piped(ComposeWriter.write(stack), folder, Map.of("A", "from the shell")).stack("shop");
+        // Random specs need not be valid ones.
+        return Sample.piped(ComposeWriter.write(stack), folder, Map.of("A", "from the shell"))
+                .stack("shop", (_, _) -> {});
     }
 
     /** Anything, but for what no manager stores. */

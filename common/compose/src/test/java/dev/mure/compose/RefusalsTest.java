@@ -59,8 +59,8 @@ class RefusalsTest {
             volumes: [":/a"]                       | volumes: invalid value ":/a"
             networks: [back]                       | networks: "back" is not declared
             secrets: [key]                         | secrets: "key" is not declared
-            depends_on: [wep]                      | depends_on: there is no service "wep": did you mean web?
-            depends_on: [web]                      | depends_on: these wait for each other: web
+            depends_on: [wep]                      | depends_on: there is no service "wep": leave it out
+            depends_on: [web]                      | depends_on: these services wait for each other: shop_web, shop_web
             extends: web                           | extends: leads back to itself
             extends: {service: a, file: none.yml}  | extends.file: no such file: none.yml
             env_file: none.env                     | env_file: no such file: none.env
@@ -141,7 +141,11 @@ class RefusalsTest {
         String yaml = "x-all: &all {image: web}\nservices:\n  s3000: *all\n"
                 + lines(3000, "  sTHIS: {<<: *all, depends_on: [sNEXT]}");
 
-        assertThat(Sample.piped(yaml, folder, Map.of()).stack(Sample.STACK).getServicesCount()).isEqualTo(3001);
+        assertThat(Sample.piped(yaml, folder, Map.of()).config().lines().filter(line -> line.endsWith("image: web")))
+                .hasSize(3001);
+        assertThat(refusal(yaml).lines()).as("more than managers take")
+                .allMatch(line -> line.startsWith("standard input:2: services: "))
+                .anyMatch(line -> line.contains("has 3001 elements"));
     }
 
     private static String lines(int count, String line) {

@@ -9,6 +9,7 @@ import dev.mure.cli.process.WrongUsage;
 import dev.mure.compose.ComposeException;
 import dev.mure.compose.ComposeProject;
 import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
@@ -20,6 +21,10 @@ final class ComposeFlags {
     /** In the order in which Docker Compose looks for them. */
     private static final List<String> USUAL =
             List.of("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml");
+
+    /** Compose lays the first of these over a file that it found by itself. */
+    private static final List<String> OVERRIDES = List.of("compose.override.yml", "compose.override.yaml",
+            "docker-compose.override.yml", "docker-compose.override.yaml");
 
     private ComposeFlags() {}
 
@@ -35,16 +40,28 @@ final class ComposeFlags {
     /** Reads the files, makes something of them, and prints what has no effect. */
     static <T> T read(Invocation invocation, boolean interpolate, Function<ComposeProject, T> use) {
         Flags flags = invocation.flags();
+        List<String> files = files(flags);
+        if (!flags.has("--compose-file")) {
+            invocation.warn(unreadOverride(Path.of(""), files.getFirst()));
+        }
         try {
-            ComposeProject project = ComposeProject.load(new ComposeProject.Input(files(flags), invocation.in(),
+            ComposeProject project = ComposeProject.load(new ComposeProject.Input(files, invocation.in(),
                     invocation.environment().variables(), Path.of(""), flags.values("--env-file"),
                     flags.values("--profile"), interpolate));
             T made = use.apply(project);
             invocation.warn(project.warnings());
             return made;
         } catch (ComposeException e) {
-            throw new CommandFailure(ExitCode.FAILURE, String.valueOf(e.getMessage()));
+            List<String> errors = e.lines();
+            invocation.warn(errors.subList(0, errors.size() - 1));
+            throw new CommandFailure(ExitCode.FAILURE, errors.getLast());
         }
+    }
+
+    /** Returns a warning if Compose would read an override file too. It usually holds development settings, so it is not deployed unasked. */
+    static List<String> unreadOverride(Path directory, String file) {
+        return OVERRIDES.stream().filter(name -> Files.isRegularFile(directory.resolve(name))).limit(1)
+                .map(name -> name + " is not read: to include it, add -c " + file + " -c " + name).toList();
     }
 
     /** Docker also takes several with commas between them. */

@@ -4,7 +4,6 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.compose.ComposeProject;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure stack config}. */
@@ -22,7 +21,10 @@ final class StackConfig implements Command {
     public ExitCode run(Invocation invocation) {
         invocation.flags().noArguments();
         String merged = ComposeFlags.read(invocation, !invocation.flags().isSet("--skip-interpolation"),
-                ComposeProject::config);
+                project -> {
+                    project.check();
+                    return project.config();
+                });
         invocation.out().append(merged);
         return ExitCode.OK;
     }

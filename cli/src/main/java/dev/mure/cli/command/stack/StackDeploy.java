@@ -11,6 +11,7 @@ import dev.mure.cli.process.CommandFailure;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.compose.ComposeProject;
 import dev.mure.node.registry.RegistryName;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.ImageChoice;
@@ -21,28 +22,33 @@ import dev.mure.v1.StackChange;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure stack deploy}. */
 final class StackDeploy implements Command {
 
     private static final String RESOLVE = "--resolve-image";
-    /** How managers begin what they say of one service. */
-    private static final Pattern ABOUT_A_SERVICE = Pattern.compile("service (\\S+): ");
 
     /** What the files say, and where. */
     private record Application(ComposeProject project, StackSpec stack) {
 
         String placed(String line) {
-            Matcher service = ABOUT_A_SERVICE.matcher(line);
-            return service.lookingAt()
-                    ? project.placeOf(stack.getName(), service.group(1)).map(place -> place + ": " + line).orElse(line)
-                    : line;
+            return project.placed(stack.getName(), line);
+        }
+
+        /** Returns the manager's warnings, without those that the same checks have given here already. */
+        List<String> news(List<String> warnings) {
+            Set<String> printed = stack.getServicesList().stream().map(StackService::getSpec)
+                    .flatMap(spec -> SpecValidation.warnings(spec).stream()
+                            .map(warning -> "service " + spec.getName() + ": " + warning))
+                    .collect(Collectors.toSet());
+            return warnings.stream().filter(warning -> !printed.contains(warning)).map(this::placed).toList();
         }
     }
 
@@ -107,7 +113,7 @@ final class StackDeploy implements Command {
     private static ExitCode plan(Invocation invocation, Application application, DeployStackRequest.Builder request) {
         PlanStackResponse plan = invocation.client().call(PlanStackRequest.newBuilder().setDeployment(request).build(),
                 PlanStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
-        invocation.warn(plan.getWarningsList().stream().map(application::placed).toList());
+        invocation.warn(application.news(plan.getWarningsList()));
         plan.getChangesList().stream().flatMap(change -> StackWords.planned(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
         return ExitCode.OK;
@@ -116,7 +122,7 @@ final class StackDeploy implements Command {
     private static ExitCode deploy(Invocation invocation, Application application, DeployStackRequest.Builder request) {
         DeployStackResponse begun = invocation.client().call(request.setRequest(invocation.newRequest(0)).build(),
                 DeployStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
-        invocation.warn(begun.getWarningsList().stream().map(application::placed).toList());
+        invocation.warn(application.news(begun.getWarningsList()));
         for (StackChange change : begun.getChangesList()) {
             if (change.getEffect() != StackChange.Effect.UNCHANGED) {
                 invocation.out().append(StackWords.doing(change))

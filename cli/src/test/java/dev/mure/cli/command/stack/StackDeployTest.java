@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.Run;
 import dev.mure.cli.testing.TestWithManager;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -12,6 +13,7 @@ import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ListStacksResponse;
 import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackChange.Effect;
 import dev.mure.v1.StackServiceView;
@@ -20,6 +22,7 @@ import dev.mure.v1.StackView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -155,6 +158,42 @@ class StackDeployTest extends TestWithManager {
 
         assertThat(mure("stack", "deploy", "-c", file, "blog").err())
                 .endsWith("compose.yml:3: service blog_web: secret key not found\n");
+    }
+
+    @Test
+    void configAndDeployReportAllErrorsWithoutAManager() throws IOException {
+        Files.writeString(Path.of(file), "services:\n  web:\n    image: Web\n    mem_limit: 1k\n");
+
+        Run config = mure("stack", "config", "-c", file);
+
+        assertThat(config.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(config.err().lines()).satisfiesExactly(
+                line -> assertThat(line).startsWith("mure: ").contains("compose.yml:3: services.web.image: "),
+                line -> assertThat(line).startsWith("mure: ").contains("compose.yml:4: services.web.mem_limit: "));
+        assertThat(mure("stack", "deploy", "-c", file, "shop")).isEqualTo(config);
+    }
+
+    @Test
+    void aWarningIsPrintedOnceAtItsKey() throws IOException {
+        Files.writeString(Path.of(file), "services: {web: {image: web, healthcheck: {test: [CMD-SHELL, a, b]}}}");
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder();
+        spec.getTaskBuilder().getContainerBuilder().getHealthBuilder().addAllTest(List.of("CMD-SHELL", "a", "b"));
+        manager.answer("PlanStack", PlanStackResponse.newBuilder()
+                .addWarnings("service shop_web: " + SpecValidation.warnings(spec.build()).getFirst()).build());
+
+        assertThat(mure("stack", "deploy", "--plan", "-c", file, "shop").err()).hasLineCount(1)
+                .contains("compose.yml:1: services.web.healthcheck.test: the shell runs only");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
+        "docker-compose.override.yaml"})
+    void anOverrideFileThatIsNotReadIsNamed(String name) throws IOException {
+        assertThat(ComposeFlags.unreadOverride(folder, "compose.yml")).isEmpty();
+        Files.writeString(folder.resolve(name), "");
+
+        assertThat(ComposeFlags.unreadOverride(folder, "compose.yml"))
+                .containsExactly(name + " is not read: to include it, add -c compose.yml -c " + name);
     }
 
     @Test

@@ -1,0 +1,59 @@
+package dev.mure.compose;
+
+import com.google.protobuf.ByteString;
+import dev.mure.spec.SpecProblem;
+import dev.mure.spec.StackValidation;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Builds the spec of a stack from the merged document, and checks it by the managers' rules.
+ *
+ * @param errors has those of reading the files, and gets all further ones
+ */
+record StackReader(Namespace namespace, Errors errors) {
+    /** Lets the other keys of a service be checked whose image is missing or was reported as wrong. */
+    private static final String ANY_IMAGE = "image";
+
+    /** Returns as much of the stack as has no errors. */
+    StackSpec read(Function<Value, ByteString> contents) {
+        // An earlier error, such as a misspelt key, may be the reason for a missing image.
+        boolean complete = errors.isEmpty();
+        Value services = namespace.document().get("services");
+        Stream.of("networks", "volumes", "secrets", "configs").forEach(namespace::warnOfExternals);
+        Set<String> awaited = Dependencies.awaited(services);
+        StackSpec.Builder stack = StackSpec.newBuilder().setName(namespace.stack());
+        services.entries().forEach((key, service) -> errors.run(() -> {
+            boolean hasImage = !service.get("image").text().isEmpty();
+            if (!hasImage && complete) {
+                errors.add(ServiceReader.noImage(service));
+            }
+            stack.addServices(StackService.newBuilder()
+                    .setSpec(new ServiceReader(hasImage ? service : service.with("image", ANY_IMAGE), namespace, errors)
+                            .read(key, awaited.contains(key)))
+                    .addAllDependsOn(Dependencies.of(service, namespace)));
+        }));
+        return stack.addAllNetworks(Networks.own(stack.getServicesList(), namespace, errors))
+                .addAllSecrets(TaskFiles.own(TaskFiles.SECRETS, namespace, contents, errors))
+                .addAllConfigs(TaskFiles.own(TaskFiles.CONFIGS, namespace, contents, errors))
+                .build();
+    }
+
+    /** Adds the errors and warnings that managers would have, each at its key. */
+    void check(StackSpec stack) {
+        errors.attempt(() -> new ProblemPlaces(namespace)).ifPresent(places -> {
+            for (SpecProblem problem : StackValidation.problems(stack, SpecProblem.Syntax.COMPOSE)) {
+                Place place = places.of(problem.location());
+                String text = place.equals(Place.NONE) ? problem.message() : ProblemPlaces.text(problem);
+                if (problem.isError()) {
+                    errors.add(place.fault(text));
+                } else {
+                    namespace.warnings().add(place, text);
+                }
+            }
+        });
+    }
+}

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.docker.DockerEngine;
+import dev.mure.it.docker.MachineImages;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -17,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The docker command at the socket of a node: its engine with the swarm in it. */
 class DockerSocketIT {
@@ -71,6 +73,39 @@ class DockerSocketIT {
 
         docker.type("docker service rm shop").succeeded();
         docker.type("docker network rm all").succeeded();
+    }
+
+    /** With the containerd image store, the engine notices a cancelled request; with the classic one it does not. */
+    @Test
+    void runsContainersWhileTheManagerHangs() {
+        MureCli docker = docker(nodeSocket());
+        if (DockerEngine.usesContainerdStore()) {
+            assertThat(docker.type("docker info").succeeded()).contains("io.containerd.snapshotter");
+        }
+        MachineImages.makeBusybox(ENGINE.get().api());
+        MureProcess manager = SHARED.get().awaitLeader().process();
+        manager.pause();
+        try {
+            CliResult echoed = docker.type(
+                    "head -c 20000000 /dev/zero | docker run -i --rm --network host bb:1 /bin/busybox cat | wc -c");
+            assertThat(echoed.out()).as("%s", echoed).isEqualTo("20000000\n");
+            assertThat(docker.type("docker info --format '{{.Swarm.ControlAvailable}} {{.Swarm.Error}}'").succeeded())
+                    .startsWith("true the manager of this node did not respond");
+        } finally {
+            manager.resume();
+            docker.type("docker rmi --force bb:1").succeeded();
+        }
+        SHARED.get().awaitComplete();
+    }
+
+    /** Over SSH, docker-py runs exactly this command on the node, without a socket's path. */
+    @Test
+    void isReachedOverSshThroughTheUsersContext(@TempDir Path configuration) {
+        MureCli user = SHARED.get().cli().with("DOCKER_HOST", "").with("DOCKER_CONFIG", configuration.toString());
+        user.type("docker context create mure --docker host=unix://" + nodeSocket()).succeeded();
+        user.type("docker context use mure").succeeded();
+        assertThat(user.type("printf 'GET /nodes HTTP/1.0\\r\\n\\r\\n' | docker system dial-stdio").succeeded())
+                .startsWith("HTTP/1.1 200 ").contains("\"Hostname\":\"m1\"");
     }
 
     /** As proxies and dashboards do. */

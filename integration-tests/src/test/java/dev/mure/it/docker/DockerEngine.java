@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A container engine with the images of the tests: a {@code dockerd} of its own, or, where system property
- * {@code mure.docker} is {@code host}, the one that {@code DOCKER_HOST} names. {@code mure.docker.api} says how new it has to be.
+ * {@code mure.docker} is {@code host}, the one that {@code DOCKER_HOST} names. {@code mure.docker.api} says how new it has to be,
+ * and {@code mure.docker.store=containerd} turns on the containerd image store.
  */
 public final class DockerEngine implements AutoCloseable {
 
@@ -170,6 +171,11 @@ public final class DockerEngine implements AutoCloseable {
         }
     }
 
+    /** Whether engines keep their images in containerd, as Engine 29 does by default. */
+    public static boolean usesContainerdStore() {
+        return System.getProperty("mure.docker.store", "").equals("containerd");
+    }
+
     private static String mode() {
         return System.getProperty("mure.docker", "");
     }
@@ -231,7 +237,7 @@ public final class DockerEngine implements AutoCloseable {
                     "--data-root", folder.path().resolve("data").toString(),
                     "--exec-root", folder.path().resolve("exec").toString(),
                     "--pidfile", folder.path().resolve("pid").toString(),
-                    "--config-file", emptyConfiguration(folder).toString(), "--log-level", "debug",
+                    "--config-file", configuration(folder).toString(), "--log-level", "debug",
                     "--node-generic-resource", "gpu=" + GPU));
             if (launcher.isEmpty() || !traits.contains(Trait.DEFAULT_BRIDGE)) {
                 command.addAll(List.of("--bridge", "none"));
@@ -307,9 +313,11 @@ public final class DockerEngine implements AutoCloseable {
         }
 
         /** The machine's own configuration is for the machine's own daemon. */
-        private static Path emptyConfiguration(TestFolder folder) {
+        private static Path configuration(TestFolder folder) {
             try {
-                return Files.writeString(folder.path().resolve("daemon.json"), "{}\n");
+                return Files.writeString(folder.path().resolve("daemon.json"), usesContainerdStore()
+                        ? "{\"features\": {\"containerd-snapshotter\": true}}\n"
+                        : "{}\n");
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -5,12 +5,14 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.agent.dockerapi.EngineNetworks.EngineNetwork;
 import dev.mure.node.docker.OverlayDescription;
+import dev.mure.node.docker.OverlayDescription.Pool;
 import dev.mure.node.template.Json;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.MeshNode;
 import dev.mure.v1.Network;
+import dev.mure.v1.SentAddressing;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,9 +54,12 @@ final class OverlayViews {
 
     static JsonObject describe(MeshNetwork network) {
         Network spec = network.getNetwork();
+        SentAddressing sent = spec.getSentAddressing();
+        Pool pool = new Pool(spec.getSubnet(), sent.getIpRange(), sent.getGateway(),
+                toMap(sent.getAuxiliaryAddressesList()));
         OverlayDescription description = new OverlayDescription(network.getId(), network.getName(),
                 Instant.ofEpochSecond(network.getCreatedAt().getSeconds(), network.getCreatedAt().getNanos()),
-                spec.getSubnet(), spec.getInternal(), spec.getAttachable(), toMap(spec.getOptionsList()),
+                pool, spec.getInternal(), spec.getAttachable(), toMap(spec.getOptionsList()),
                 toMap(network.getLabelsList()));
         return JsonParser.parseString(Json.compact(description.toDocument())).getAsJsonObject();
     }

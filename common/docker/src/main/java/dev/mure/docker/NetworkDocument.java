@@ -1,5 +1,8 @@
 package dev.mure.docker;
 
+import com.google.protobuf.Timestamp;
+import dev.mure.node.docker.OverlayDescription;
+import dev.mure.node.docker.OverlayDescription.Pool;
 import dev.mure.node.template.Document;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Network;
@@ -7,6 +10,7 @@ import dev.mure.v1.NetworkService;
 import dev.mure.v1.NetworkTask;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.SentAddressing;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,8 +18,8 @@ import java.util.Map;
 
 /** A network as {@code inspect} shows it: Docker's JSON of one that reaches all nodes. */
 public final class NetworkDocument {
-    public static final String DRIVER = "overlay";
-    public static final String SCOPE = "swarm";
+    public static final String DRIVER = OverlayDescription.DRIVER;
+    public static final String SCOPE = OverlayDescription.SCOPE;
 
     private NetworkDocument() {}
 
@@ -32,44 +36,16 @@ public final class NetworkDocument {
     private static Document of(NetworkView view, boolean services, SentAddressing sent) {
         NamedObject object = view.getNetwork();
         Network network = object.getNetwork();
-        Document range = range(network.getSubnet(), sent);
-        Document document = new Document()
-                .put("Name", object.getName())
-                .put("Id", object.getId())
-                .put("Created", DockerText.of(object.getMeta().getCreatedAt()))
-                .put("Scope", SCOPE)
-                .put("Driver", DRIVER)
-                .put("EnableIPv4", true)
-                .put("EnableIPv6", false)
-                .put("IPAM", new Document().put("Driver", "default").put("Options", null)
-                        .put("Config", new ArrayList<Object>(List.of(range))))
-                .put("Internal", network.getInternal())
-                .put("Attachable", network.getAttachable())
-                .put("Ingress", false)
-                .put("ConfigFrom", new Document().put("Network", ""))
-                .put("ConfigOnly", false)
-                .put("Containers", null)
-                .put("Options", Labels.map(network.getOptionsList()))
-                .put("Labels", Labels.map(object.getLabelsList()));
+        Timestamp created = object.getMeta().getCreatedAt();
+        Pool pool = new Pool(network.getSubnet(), sent.getIpRange(), sent.getGateway(),
+                Labels.map(sent.getAuxiliaryAddressesList()));
+        Document document = new OverlayDescription(object.getId(), object.getName(),
+                Instant.ofEpochSecond(created.getSeconds(), created.getNanos()), pool, network.getInternal(),
+                network.getAttachable(), Labels.map(network.getOptionsList()), Labels.map(object.getLabelsList()))
+                .toDocument();
         return services
                 ? document.put("Services", services(view.getServicesList()))
                 : document.leaveOut("Services", null);
-    }
-
-    /** Each node has a gateway of its own, so there is none to show unless one was sent. */
-    private static Document range(String subnet, SentAddressing sent) {
-        Document range = new Document().put("Subnet", subnet);
-        if (!sent.getIpRange().isEmpty()) {
-            range.put("IPRange", sent.getIpRange());
-        }
-        if (sent.getGateway().isEmpty()) {
-            range.leaveOut("Gateway", "");
-        } else {
-            range.put("Gateway", sent.getGateway());
-        }
-        return sent.getAuxiliaryAddressesCount() == 0
-                ? range
-                : range.put("AuxiliaryAddresses", Labels.map(sent.getAuxiliaryAddressesList()));
     }
 
     private static Map<String, Object> services(List<NetworkService> services) {

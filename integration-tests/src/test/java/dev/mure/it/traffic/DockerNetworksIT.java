@@ -45,8 +45,8 @@ class DockerNetworksIT {
 
     @Test
     void networkHasOneIdAndOneDescriptionAndWorksAtOnce() {
-        String id = manager.type("docker network create -d overlay --attachable --label team=a shop").succeeded()
-                .strip();
+        String id = manager.type("docker network create -d overlay --attachable --label team=a"
+                + " --subnet 10.77.0.0/16 --gateway 10.77.0.1 shop").succeeded().strip();
         for (MureCli docker : List.of(worker, manager)) {
             docker.type("docker run --rm --network shop redis:3.0.6 /usr/bin/redis-cli --version").succeeded();
         }
@@ -81,6 +81,17 @@ class DockerNetworksIT {
         assertThat(worker.type("docker info -f {{.Swarm.NodeAddr}}").succeeded().strip())
                 .isEqualTo(HOSTS.network().host("w2").address());
         manager.type("docker network rm private").succeeded();
+    }
+
+    /** Ansible takes the id from the list of networks. */
+    @Test
+    void servicesTakeThePredefinedNetworks() {
+        manager.type("docker service create -d --replicas 0 --name a --network bridge redis:3.0.6").succeeded();
+        manager.type("docker service create -d --replicas 0 --name b"
+                + " --network $(docker network ls -q --no-trunc -f name=host) redis:3.0.6").succeeded();
+        assertThat(manager.type("docker service inspect -f '{{range .Spec.TaskTemplate.Networks}}{{.Target}}{{end}}' a b")
+                .succeeded()).isEqualTo("bridge\nhost\n");
+        manager.type("docker service rm a b").succeeded();
     }
 
     @Test

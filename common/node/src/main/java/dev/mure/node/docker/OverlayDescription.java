@@ -9,15 +9,31 @@ import java.util.List;
 import java.util.Map;
 
 /** An overlay network as Docker's API shows it, on managers and on workers. */
-public record OverlayDescription(String id, String name, Instant created, String subnet, boolean internal,
+public record OverlayDescription(String id, String name, Instant created, Pool pool, boolean internal,
         boolean attachable, Map<String, Object> options, Map<String, Object> labels) {
 
     public static final String DRIVER = "overlay";
     public static final String SCOPE = "swarm";
 
+    /** The network's addresses. All but the subnet are empty unless a client sent them. */
+    public record Pool(String subnet, String ipRange, String gateway, Map<String, Object> auxiliaryAddresses) {
+
+        private Document toDocument() {
+            Document pool = new Document().put("Subnet", subnet);
+            if (!ipRange.isEmpty()) {
+                pool.put("IPRange", ipRange);
+            }
+            if (gateway.isEmpty()) {
+                // Each node has a gateway of its own.
+                pool.leaveOut("Gateway", "");
+            } else {
+                pool.put("Gateway", gateway);
+            }
+            return auxiliaryAddresses.isEmpty() ? pool : pool.put("AuxiliaryAddresses", auxiliaryAddresses);
+        }
+    }
+
     public Document toDocument() {
-        // Each node has a gateway of its own.
-        Document range = new Document().put("Subnet", subnet).leaveOut("Gateway", "");
         return new Document()
                 .put("Name", name)
                 .put("Id", id)
@@ -27,7 +43,7 @@ public record OverlayDescription(String id, String name, Instant created, String
                 .put("EnableIPv4", true)
                 .put("EnableIPv6", false)
                 .put("IPAM", new Document().put("Driver", "default").put("Options", null)
-                        .put("Config", new ArrayList<Object>(List.of(range))))
+                        .put("Config", new ArrayList<Object>(List.of(pool.toDocument()))))
                 .put("Internal", internal)
                 .put("Attachable", attachable)
                 .put("Ingress", false)

@@ -1,6 +1,7 @@
 package dev.mure.manager.doors.docker;
 
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.node.docker.ApiVersions;
 import dev.mure.v1.FileKind;
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +17,7 @@ import java.util.regex.Pattern;
 public final class DockerApi {
 
     /** As clients are told. */
-    public static final String VERSION = "1." + Engine.NEWEST_MINOR;
+    public static final String VERSION = ApiVersions.NEWEST;
 
     private static final Pattern VERSIONED = Pattern.compile("/v(\\d{1,4})\\.(\\d{1,4})(/.*)");
     private static final Set<String> SUBJECTS = Set.of("_ping", "auth", "build", "commit", "configs", "containers",
@@ -70,13 +71,13 @@ public final class DockerApi {
         int minor = Integer.parseInt(versioned.group(2));
         String version = versioned.group(1) + '.' + minor;
         boolean first = versioned.group(1).equals("1");
-        if (!first || minor > Engine.NEWEST_MINOR) {
+        if (!first || minor > ApiVersions.NEWEST_MINOR) {
             throw new DockerFault(400,
                     "client version " + version + " is too new. Maximum supported API version is " + VERSION);
         }
-        if (minor < Engine.OLDEST_MINOR) {
+        if (minor < ApiVersions.OLDEST_MINOR) {
             throw new DockerFault(400, "client version " + version + " is too old. Minimum supported API version is 1."
-                    + Engine.OLDEST_MINOR + ", please upgrade your client to a newer version");
+                    + ApiVersions.OLDEST_MINOR + ", please upgrade your client to a newer version");
         }
         return Optional.of(segments);
     }

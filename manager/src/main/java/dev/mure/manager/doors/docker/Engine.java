@@ -2,6 +2,7 @@ package dev.mure.manager.doors.docker;
 
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.features.MureVersion;
+import dev.mure.node.docker.ApiVersions;
 import dev.mure.node.template.Document;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.LookUpImageRequest;
@@ -17,10 +18,6 @@ import java.util.Map;
  * is looked for among them is not there, and nothing is done to them.
  */
 final class Engine {
-
-    /** Of Docker's API, the newest and the oldest that this speaks. */
-    static final int NEWEST_MINOR = 50;
-    static final int OLDEST_MINOR = 24;
 
     private static final String OS = "linux";
     /** Clients warn of each that an engine's machine lacks; the swarm has no machine. */
@@ -80,8 +77,8 @@ final class Engine {
         return new Document()
                 .put("Platform", new Document().put("Name", "Mure"))
                 .put("Version", MureVersion.OWN)
-                .put("ApiVersion", "1." + NEWEST_MINOR)
-                .put("MinAPIVersion", "1." + OLDEST_MINOR)
+                .put("ApiVersion", ApiVersions.NEWEST)
+                .put("MinAPIVersion", "1." + ApiVersions.OLDEST_MINOR)
                 .put("Os", OS)
                 .put("Arch", architecture(System.getProperty("os.arch")));
     }

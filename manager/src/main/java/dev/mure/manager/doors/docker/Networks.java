@@ -6,6 +6,7 @@ import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.NetworkDocument;
 import dev.mure.node.AddressRange;
 import dev.mure.node.template.Document;
+import dev.mure.spec.BuiltInNetworks;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateNetworkRequest;
@@ -27,9 +28,6 @@ import java.util.function.Predicate;
 
 /** {@code docker network}, of those that all nodes are in. */
 final class Networks {
-
-    /** The network of a node itself, which services may ask for by this name. */
-    private static final String HOST = "host";
 
     private final Requests requests;
 
@@ -83,10 +81,11 @@ final class Networks {
     }
 
     private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
-        if (request.id().equals(HOST)) {
-            return DockerAnswer
-                    .json(new Document().put("Name", HOST).put("Id", HOST).put("Scope", NetworkDocument.SCOPE)
-                            .put("Driver", HOST));
+        String name = request.id();
+        // Clients resolve a service's networks to ids. Each engine has its own id for these, so the name serves as one.
+        if (name.equals(BuiltInNetworks.HOST) || name.equals(BuiltInNetworks.BRIDGE)) {
+            return DockerAnswer.json(new Document().put("Name", name).put("Id", name)
+                    .put("Scope", NetworkDocument.SCOPE).put("Driver", name));
         }
         return DockerAnswer.json(NetworkDocument.of(request.call(ControlGrpc.getListNetworksMethod(),
                 ListNetworksRequest.newBuilder().addNetworks(request.id()).build()).getNetworks(0),

@@ -5,6 +5,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.docker.Fields;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.SwarmSettings;
+import dev.mure.node.docker.SwarmMembership;
 import dev.mure.node.template.Document;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
@@ -35,11 +36,14 @@ final class Swarm {
                 .add("POST", "swarm/update", this::update)
                 .add("GET", "swarm/unlockkey",
                         request -> DockerAnswer.json(new Document().put("UnlockKey", unlockKey(request))));
-        for (String command : List.of("init", "join", "leave", "unlock")) {
+        for (String command : List.of("init", "join", "leave")) {
             routes.add("POST", "swarm/" + command, _ -> {
-                throw new DockerFault(501, "this swarm is Mure's: use 'mure swarm " + command + "' on the node");
+                throw new DockerFault(503, SwarmMembership.refusal(command));
             });
         }
+        routes.add("POST", "swarm/unlock", _ -> {
+            throw new DockerFault(501, "this swarm is Mure's: use 'mure swarm unlock' on the node");
+        });
     }
 
     private static DockerAnswer inspect(DockerRequest request) throws DockerFault {

@@ -47,7 +47,7 @@ class DockerDoorTest extends OpenDoor {
     void saysWhatItSpeaks() throws IOException {
         RawHttp.Whole ping = send("GET", "/_ping", "");
         assertThat(ping.text()).isEqualTo("OK");
-        assertThat(ping.headers()).containsEntry("api-version", "1.50").containsEntry("swarm", "active/manager");
+        assertThat(ping.headers()).containsEntry("api-version", "1.57").containsEntry("swarm", "active/manager");
         assertThat(get("/version").getAsJsonObject().get("MinAPIVersion").getAsString()).isEqualTo("1.24");
     }
 
@@ -234,6 +234,7 @@ class DockerDoorTest extends OpenDoor {
     @Test
     void knowsTheNetworkOfTheHost() throws IOException {
         assertThat(get("/networks/host?scope=swarm").getAsJsonObject().get("Id").getAsString()).isEqualTo("host");
+        assertThat(get("/networks/bridge?scope=swarm").getAsJsonObject().get("Id").getAsString()).isEqualTo("bridge");
     }
 
     @Test
@@ -297,7 +298,7 @@ class DockerDoorTest extends OpenDoor {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            GET  | /v1.99/services             |                               | 400 | client version 1.99 is too new. Maximum supported API version is 1.50
+            GET  | /v1.99/services             |                               | 400 | client version 1.99 is too new. Maximum supported API version is 1.57
             GET  | /v1.12/services             |                               | 400 | client version 1.12 is too old. Minimum supported API version is 1.24
             GET  | /v1.41/nothing              |                               | 404 | page not found
             GET  | /services/web               |                               | 404 | service web not found
@@ -324,7 +325,8 @@ class DockerDoorTest extends OpenDoor {
             GET  | /events?until=soon          |                               | 400 | invalid until 'soon': expected a time in seconds since 1970
             GET  | /events?since=2&until=1.5   |                               | 400 | since: is after until
             GET  | /events?filters=%7B%22x%22%3A%5B%5D%7D |                    | 400 | invalid filter 'x'
-            POST | /swarm/leave                |                               | 501 | use 'mure swarm leave'
+            POST | /swarm/leave                |                               | 503 | mure swarm leave
+            POST | /v1.57/swarm/init           |                               | 503 | already part of a swarm
             """)
     void saysWhatIsWrongInDockersForm(String method, String path, String body, int status, String message)
             throws IOException {

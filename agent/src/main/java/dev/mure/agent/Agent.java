@@ -335,6 +335,7 @@ final class Agent {
                 .addAllUnsupported(found.support().unsupported())
                 .addAllIgnored(found.support().ignored())
                 .setSwarmNodeId(found.swarmNodeId())
+                .addAllEngineLabels(found.labels())
                 .setPortsAtStart(found.portsAtStart())
                 .addAllEmulatedArchitectures(Emulators.OF_KERNEL.architectures())
                 .addAllGenericResources(found.resources())

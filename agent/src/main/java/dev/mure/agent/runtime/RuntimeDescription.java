@@ -1,6 +1,7 @@
 package dev.mure.agent.runtime;
 
 import dev.mure.v1.GenericResource;
+import dev.mure.v1.Label;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -21,17 +22,20 @@ import java.util.List;
  *            what its administrator has declared to it
  * @param swarmNodeId
  *            which node of a Docker Swarm it is; empty if it is in none
+ * @param labels
+ *            from the engine's configuration, sorted by key
  */
 public record RuntimeDescription(String runtime, String version, SpecSupport support, List<Path> data,
-        boolean portsAtStart, List<GenericResource> resources, String swarmNodeId) {
+        boolean portsAtStart, List<GenericResource> resources, String swarmNodeId, List<Label> labels) {
 
     public RuntimeDescription {
         data = List.copyOf(data);
         resources = List.copyOf(resources);
+        labels = List.copyOf(labels);
     }
 
     /** One that pulls no images. */
     public RuntimeDescription(String runtime, String version, SpecSupport support, boolean portsAtStart) {
-        this(runtime, version, support, List.of(), portsAtStart, List.of(), "");
+        this(runtime, version, support, List.of(), portsAtStart, List.of(), "", List.of());
     }
 }

@@ -62,6 +62,11 @@ public final class NodeDocument {
         resources.put("MemoryBytes", description.getMemoryBytes());
         Document engine = new Document();
         engine.put("EngineVersion", description.getEngineVersion());
+        if (description.getEngineLabelsCount() > 0) {
+            engine.put("Labels", Labels.map(description.getEngineLabelsList()));
+        } else {
+            engine.leaveOut("Labels", Labels.map(List.of()));
+        }
         engine.put("Runtime", description.getRuntime());
         if (description.getMureVersion().isEmpty()) {
             engine.leaveOut("MureVersion", "");

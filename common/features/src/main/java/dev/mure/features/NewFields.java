@@ -115,7 +115,8 @@ public record NewFields(int level, Set<String> names) {
         Stream<String> names = switch (value) {
             case EnumValueDescriptor constant -> Stream.of(constant.getName());
             case Message message -> message.getAllFields().keySet().stream().map(FieldDescriptor::getName);
-            default -> WORD.matcher(value.toString()).results().limit(1).map(MatchResult::group);
+            default -> WORD.matcher(value.toString()).results().limit(1).map(MatchResult::group)
+                    .flatMap(word -> Stream.of(word, word.replaceFirst("^(\\w+\\.\\w+\\.).+", "$1*")).distinct());
         };
         return names.map(name -> name.toLowerCase(Locale.ROOT));
     }

@@ -22,6 +22,14 @@ import org.junit.jupiter.api.Test;
 class NewFieldsTest {
 
     @Test
+    void aConstraintOnAnyEngineLabelIsNew() {
+        assertThat(NewFields.in(Placement.newBuilder().addConstraints("engine.labels.a.b==c").build()).level())
+                .isEqualTo(10);
+        assertThat(NewFields.in(Placement.newBuilder().addConstraints("node.labels.a.b==c").build()).level())
+                .isEqualTo(1);
+    }
+
+    @Test
     void findsWhatIsSetHoweverDeepItLies() {
         assertThat(NewFields.in(entry(ContainerSpec.newBuilder().setImage("web").setReadOnly(true)))).isEqualTo(
                 new NewFields(2, Set.of("transactions.mutations.put_revision.task.container.read_only")));

@@ -1,6 +1,5 @@
 package dev.mure.spec;
 
-import dev.mure.v1.Label;
 import dev.mure.v1.Node;
 import java.util.Arrays;
 import java.util.List;
@@ -18,8 +17,6 @@ record Constraint(Attribute attribute, boolean equal, String value) {
     private static final List<String> OPERATORS = List.of("==", "!=");
     private static final Pattern KEY = Pattern.compile("[a-zA-Z_][a-zA-Z0-9_.-]+");
     private static final Pattern VALUE = Pattern.compile("[a-zA-Z0-9:\\-_\\s.*()?+\\[\\]\\\\^$|/]+");
-    private static final String NODE_LABELS = "node.labels.";
-    private static final String ENGINE_LABELS = "engine.labels.";
     private static final int LONGEST_SHOWN = 80;
 
     /** What became of a text that should be a constraint. */
@@ -51,14 +48,10 @@ record Constraint(Attribute attribute, boolean equal, String value) {
         }
     }
 
-    private record NodeLabel(String key) implements Attribute {
+    private record NodeLabel(LabelKey key) implements Attribute {
         @Override
         public Optional<String> of(Node node) {
-            return node.getLabelsList()
-                    .stream()
-                    .filter(label -> label.getKey().equals(key))
-                    .map(Label::getValue)
-                    .findFirst();
+            return key.valueOn(node);
         }
     }
 
@@ -161,16 +154,14 @@ record Constraint(Attribute attribute, boolean equal, String value) {
                     ? "has no value: write one behind the operator"
                     : "has a value that can't be compared: use letters, digits, blanks and : - _ . * ( ) ? + [ ] \\ ^ $ | /");
         }
-        if (startsWith(key, ENGINE_LABELS)) {
-            return faulty(text, "asks for a label of the engine, which is not known to managers: label the node with"
-                    + " `node update --label-add` and use node.labels.LABEL");
-        }
-        if (startsWith(key, NODE_LABELS)) {
-            return valid(new NodeLabel(key.substring(NODE_LABELS.length())), equal, value);
+        Optional<LabelKey> label = LabelKey.parse(key);
+        if (label.isPresent()) {
+            return valid(new NodeLabel(label.get()), equal, value);
         }
         Optional<Known> known = Known.named(key);
         if (known.isEmpty()) {
-            return faulty(text, "has a key that is not known: use " + Known.keys() + " or node.labels.LABEL");
+            return faulty(text, "has a key that is not known: use " + Known.keys()
+                    + ", node.labels.LABEL or engine.labels.LABEL");
         }
         if (known.get() == Known.ROLE && !isRole(value)) {
             return faulty(text, "asks for a role that no node has: use manager or worker");
@@ -192,11 +183,6 @@ record Constraint(Attribute attribute, boolean equal, String value) {
 
     private static boolean isRole(String value) {
         return value.equalsIgnoreCase(Known.MANAGER) || value.equalsIgnoreCase(Known.WORKER);
-    }
-
-    /** A key that is nothing but the prefix names no label. */
-    private static boolean startsWith(String key, String prefix) {
-        return key.length() > prefix.length() && key.regionMatches(true, 0, prefix, 0, prefix.length());
     }
 
     private static Parsed faulty(String text, String why) {

@@ -31,7 +31,6 @@ final class TaskSpecValidation {
     /** More is a mistake, and reservations that stay below can be added up. */
     private static final long MAX_NANO_CPUS = 1_000_000L * 1_000_000_000;
     private static final long MAX_MEMORY_BYTES = 1L << 50;
-    private static final String NODE_LABEL = "node.labels.";
     private static final Pattern GENERIC_KIND = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
     private static final Duration MIN_HEALTH_TIME = Durations.fromMillis(1);
 
@@ -161,9 +160,9 @@ final class TaskSpecValidation {
             String over = preference.getSpread().getSpreadDescriptor();
             Checker entry = check.entry(over);
             entry.texts(List.of(over));
-            entry.warnIf(!over.startsWith(NODE_LABEL) || over.equals(NODE_LABEL), "spreading over " + quoted(over)
-                    + " has no effect: tasks are spread over nodes in any case, and over groups of nodes with "
-                    + NODE_LABEL + "LABEL");
+            entry.warnIf(LabelKey.parse(over).isEmpty(), "spreading over " + quoted(over)
+                    + " has no effect: tasks are spread over nodes in any case, and over groups of nodes with"
+                    + " node.labels.LABEL");
         }
     }
 

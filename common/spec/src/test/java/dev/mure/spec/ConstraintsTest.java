@@ -20,7 +20,8 @@ class ConstraintsTest {
             .setId("abc")
             .setName("Web-1")
             .setDescription(
-                    NodeDescription.newBuilder().setHostname("machine").setOs("linux").setArchitecture("x86_64"))
+                    NodeDescription.newBuilder().setHostname("machine").setOs("linux").setArchitecture("x86_64")
+                            .addEngineLabels(Label.newBuilder().setKey("disk").setValue("nvme")))
             .addLabels(Label.newBuilder().setKey("zone").setValue("A"))
             .addLabels(Label.newBuilder().setKey("ssd"))
             .build();
@@ -36,6 +37,9 @@ class ConstraintsTest {
     @CsvSource({
         "node.id==abc, true",
         "node.id==ABC, true",
+        "engine.labels.disk==NVME, true",
+        "engine.labels.zone==a, false",
+        "node.labels.disk==nvme, false",
         "node.id==ab, false",
         "node.id!=abc, false",
         "node.id!=xyz, true",
@@ -107,11 +111,9 @@ class ConstraintsTest {
         "node.id==ä | \"node.id==ä\" has a value that can't be compared: use letters, digits, blanks and"
                 + " : - _ . * ( ) ? + [ ] \\ ^ $ | /",
         "zone==a | \"zone==a\" has a key that is not known: use node.id, node.hostname, node.ip, node.role, node.platform.os,"
-                + " node.platform.arch or node.labels.LABEL",
+                + " node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
         "node.labels.==a | \"node.labels.==a\" has a key that is not known: use node.id, node.hostname, node.ip, node.role,"
-                + " node.platform.os, node.platform.arch or node.labels.LABEL",
-        "engine.labels.ssd==1 | \"engine.labels.ssd==1\" asks for a label of the engine, which is not known to managers:"
-                + " label the node with `node update --label-add` and use node.labels.LABEL",
+                + " node.platform.os, node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
         "node.role==leader | \"node.role==leader\" asks for a role that no node has: use manager or worker"})
     void aFaultIsToldInOneLine(String line) {
         int bar = line.indexOf(" | ");

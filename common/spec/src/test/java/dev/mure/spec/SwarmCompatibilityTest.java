@@ -18,7 +18,7 @@ class SwarmCompatibilityTest {
             task { container { health { test: ['CMD-SHELL', 'pg_isready', '-U', 'postgres'] } } } | the shell runs only the first word
             task { container { health { test: 'NONE' interval { seconds: 5 } retries: 2 } } }     |
             task { placement { preferences { spread { spread_descriptor: 'node.id' } } } }        | spreading over "node.id" has no effect
-            task { placement { preferences { spread { spread_descriptor: 'engine.labels.a' } } } } | has no effect
+            task { placement { preferences { spread { spread_descriptor: 'engine.a' } } } } | has no effect
             global {} task { placement { max_replicas: 1 } }                                      |
             task { placement { constraints: 'node.ip != 10.0.0.0/24' } }                          |
             task { resources { reservations { generic_resources { named_resource_spec { kind: 'gpu' value: 'a' } } } } } | any free gpu

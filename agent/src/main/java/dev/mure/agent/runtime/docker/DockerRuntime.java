@@ -171,7 +171,7 @@ public final class DockerRuntime implements ContainerRuntime {
             return new RuntimeDescription("docker", Objects.requireNonNullElse(version.getVersion(), ""),
                     files.limit(EngineMeans.of(info, engine.call("version", ASK_LIMIT, _ -> engine.version())), info),
                     data(info), EngineMeans.isRootless(info), EngineMeans.resources(info),
-                    EngineMeans.swarmNodeId(info));
+                    EngineMeans.swarmNodeId(info), EngineMeans.labels(info));
         } catch (Refused e) {
             throw EngineErrors.infrastructure(e);
         }

@@ -6,7 +6,9 @@ import dev.mure.agent.runtime.DeclaredResources;
 import dev.mure.agent.runtime.SpecSupport;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.v1.GenericResource;
+import dev.mure.v1.Label;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,6 +52,14 @@ final class EngineMeans {
     /** Empty if it is in no swarm. */
     static String swarmNodeId(Info engine) {
         return engine.getSwarm() == null ? "" : Objects.requireNonNullElse(engine.getSwarm().getNodeID(), "");
+    }
+
+    static List<Label> labels(Info engine) {
+        return Stream.of(Objects.requireNonNullElse(engine.getLabels(), new String[0]))
+                .map(label -> label.split("=", 2))
+                .map(pair -> Label.newBuilder().setKey(pair[0]).setValue(pair.length > 1 ? pair[1] : "").build())
+                .sorted(Comparator.comparing(Label::getKey))
+                .toList();
     }
 
     /** What its configuration calls {@code node-generic-resources}; the library has no word for it. */

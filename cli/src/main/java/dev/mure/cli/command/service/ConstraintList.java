@@ -3,6 +3,7 @@ package dev.mure.cli.command.service;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.Environment;
+import dev.mure.spec.LabelKey;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -11,9 +12,8 @@ import java.util.List;
 final class ConstraintList implements ListFlags.Rule<String> {
     private static final List<String> KEYS =
             List.of("node.id", "node.hostname", "node.ip", "node.role", "node.platform.os", "node.platform.arch");
-    private static final String LABEL = "node.labels.";
     private static final String EXPECTED =
-            "KEY==VALUE or KEY!=VALUE with the key node.labels.LABEL, " + String.join(", ", KEYS);
+            "KEY==VALUE or KEY!=VALUE with the key node.labels.LABEL, engine.labels.LABEL, " + String.join(", ", KEYS);
 
     /** Sorted; one that is there already is not added again. */
     @Override
@@ -61,8 +61,7 @@ final class ConstraintList implements ListFlags.Rule<String> {
         int operator = operator(constraint);
         String key = operator < 0 ? "" : constraint.substring(0, operator).strip();
         String value = operator < 0 ? "" : constraint.substring(operator + 2).strip();
-        boolean label = key.startsWith(LABEL) && key.length() > LABEL.length();
-        if (value.isEmpty() || (!label && !KEYS.contains(key))) {
+        if (value.isEmpty() || (LabelKey.parse(key).isEmpty() && !KEYS.contains(key))) {
             throw Flags.invalid(flag, constraint, EXPECTED);
         }
         return constraint;

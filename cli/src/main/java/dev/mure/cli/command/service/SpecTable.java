@@ -102,8 +102,8 @@ final class SpecTable {
                     "Its name, or source=NAME with any of target, uid, gid, mode.", "task.container.configs",
                     FileRule.CONFIGS),
             new ListFlags<>("", "--constraint", "KEY==VALUE", "KEY==VALUE", "a condition on the nodes that run it",
-                    "KEY!=VALUE means all others. Keys: node.labels.LABEL, node.hostname, node.id, node.role,"
-                            + " node.ip, node.platform.os, node.platform.arch.",
+                    "KEY!=VALUE means all others. Keys: node.labels.LABEL, engine.labels.LABEL, node.hostname,"
+                            + " node.id, node.role, node.ip, node.platform.os, node.platform.arch.",
                     "task.placement.constraints", new ConstraintList()),
             new ListFlags<>("", "--placement-pref", "PREFERENCE", "PREFERENCE", "what it is spread over evenly",
                     "For example spread=node.labels.zone.", "task.placement.preferences", new PreferenceList()),

@@ -54,7 +54,8 @@ final class Nodes {
         for (NodeView view : nodes) {
             Node node = view.getNode();
             if (filters.fit("id", node.getId()::startsWith) && filters.fit("name", node.getName()::startsWith)
-                    && filters.fitLabels("node.label", node.getLabelsList()) && filters.of("label").isEmpty()
+                    && filters.fitLabels("node.label", node.getLabelsList())
+                    && filters.fitLabels("label", node.getDescription().getEngineLabelsList())
                     && filters.fitWord("role", role(node)) && filters.fitWord("membership", "accepted")) {
                 documents.add(document(view));
             }
@@ -81,6 +82,8 @@ final class Nodes {
         NodeView.Builder named = view.toBuilder();
         named.getNodeBuilder().getDescriptionBuilder().setHostname(view.getNode().getName());
         Document document = NodeDocument.of(named.build());
+        // Portainer's page of a node fails without the list.
+        document.object("Description").object("Engine").put("Plugins", new ArrayList<>());
         String address = address(view.getNode());
         if (!address.isEmpty()) {
             document.object("Status").put("Addr", address);

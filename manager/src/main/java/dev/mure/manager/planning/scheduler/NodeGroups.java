@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.scheduler;
 
-import dev.mure.v1.Label;
+import dev.mure.spec.LabelKey;
 import dev.mure.v1.Node;
 import dev.mure.v1.PlacementPreference;
 import java.util.ArrayList;
@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The groups of nodes over which the tasks of a service are to be spread, by what its preferences tell apart: those of the second one lie
@@ -16,8 +17,6 @@ import java.util.Map;
  * @param groupOf by preference, then by the node's position: the number of its group
  */
 record NodeGroups(List<int[]> groupOf) {
-
-    private static final String NODE_LABEL = "node.labels.";
 
     /** How many tasks of the service are in each group. */
     record Crowds(NodeGroups groups, List<int[]> counts) {
@@ -40,24 +39,17 @@ record NodeGroups(List<int[]> groupOf) {
         String[] keys = new String[nodes.size()];
         Arrays.fill(keys, "");
         for (PlacementPreference preference : preferences) {
+            Optional<LabelKey> label = LabelKey.parse(preference.getSpread().getSpreadDescriptor());
             Map<String, Integer> numbers = new HashMap<>();
             int[] groups = new int[keys.length];
             for (int i = 0; i < keys.length; i++) {
-                keys[i] += '\0' + label(nodes.get(i), preference.getSpread().getSpreadDescriptor());
+                Node node = nodes.get(i);
+                keys[i] += '\0' + label.flatMap(key -> key.valueOn(node)).orElse("");
                 groups[i] = numbers.computeIfAbsent(keys[i], _ -> numbers.size());
             }
             groupOf.add(groups);
         }
         return new NodeGroups(groupOf);
-    }
-
-    private static String label(Node node, String descriptor) {
-        return node.getLabelsList()
-                .stream()
-                .filter(label -> descriptor.equals(NODE_LABEL + label.getKey()))
-                .map(Label::getValue)
-                .findFirst()
-                .orElse("");
     }
 
     /**

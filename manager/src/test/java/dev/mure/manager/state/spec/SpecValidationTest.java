@@ -106,8 +106,8 @@ class SpecValidationTest {
                         "restart-max-delay: -1s cannot be negative"),
                 task(task -> task.getPlacementBuilder().addConstraints("node.role=worker"),
                         "constraint: \"node.role=worker\" has neither == nor !="),
-                task(task -> task.getPlacementBuilder().addConstraints("engine.labels.os==x"),
-                        "constraint: \"engine.labels.os==x\" asks for a label of the engine"),
+                task(task -> task.getPlacementBuilder().addConstraints("engine.os==x"),
+                        "constraint: \"engine.os==x\" has a key that is not known"),
                 task(task -> task.getPlacementBuilder()
                         .addAllConstraints(Collections.nCopies(SpecLimits.CONSTRAINTS + 1, "node.role==worker")),
                         "constraint: 101 are too many: at most 100"),

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /** Which node of Mure is which of the swarm. Its engine says so: names and addresses don't prove that the volumes are the same. */
 final class Machines {
 
-    /** Mure has no labels of engines: they become labels of nodes that begin so. */
+    /** Engine labels become node labels with this prefix, which works with agents of any version. */
     static final String OF_ENGINE = "engine.";
 
     private final SwarmSide swarm;

@@ -1,0 +1,30 @@
+package dev.mure.spec;
+
+import dev.mure.v1.Label;
+import dev.mure.v1.Node;
+import java.util.List;
+import java.util.Optional;
+
+/** A label of a node or of its engine, as constraints and placement preferences name it. */
+public record LabelKey(boolean ofEngine, String name) {
+
+    private static final String NODE = "node.labels.";
+    private static final String ENGINE = "engine.labels.";
+
+    /** Reads {@code node.labels.NAME} or {@code engine.labels.NAME}. The prefix may be in any case. */
+    public static Optional<LabelKey> parse(String text) {
+        return after(NODE, text).map(name -> new LabelKey(false, name))
+                .or(() -> after(ENGINE, text).map(name -> new LabelKey(true, name)));
+    }
+
+    private static Optional<String> after(String prefix, String text) {
+        return text.length() > prefix.length() && text.regionMatches(true, 0, prefix, 0, prefix.length())
+                ? Optional.of(text.substring(prefix.length()))
+                : Optional.empty();
+    }
+
+    public Optional<String> valueOn(Node node) {
+        List<Label> labels = ofEngine ? node.getDescription().getEngineLabelsList() : node.getLabelsList();
+        return labels.stream().filter(label -> label.getKey().equals(name)).map(Label::getValue).findFirst();
+    }
+}

@@ -134,6 +134,39 @@ class PrivateImageIT {
     }
 
     @Test
+    void aBareTagThroughDockersApiIsLookedUpWhenTasksAreReplaced() {
+        LocalCluster cluster = SHARED.get();
+        String image = registry.name() + "/team/bare:1";
+        registry.push(ENGINE.get(), "redis:3.0.6", image);
+        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userFolder())
+                .with("DOCKER_HOST", "unix://" + cluster.follower().dataDir().resolve("mure.sock"));
+        user.run("service", "create", "--name", "bare", "--with-registry-auth", image).succeeded();
+        ObservedService bare = new ObservedService(cluster, "bare");
+        String first = onlyDigest(bare.tasks());
+        String shown = "docker service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' bare";
+        assertThat(user.type(shown).succeeded().strip()).isEqualTo(image + '@' + first);
+
+        registry.push(ENGINE.get(), "redis:3.0.7", image);
+        user.type("docker service update --detach --force bare").succeeded();
+        bare.awaitRunning(2, 1);
+        assertThat(onlyDigest(bare.running(2))).as("sent back with its digest").isEqualTo(first);
+
+        user.type("docker service update --detach --no-resolve-image --image " + image + " bare").succeeded();
+        user.type("docker service scale --detach bare=2").succeeded();
+        bare.awaitRunning(2, 2);
+        assertThat(onlyDigest(bare.running(2))).as("scaled with the bare tag").isEqualTo(first);
+
+        user.type("docker service update --detach --force bare").succeeded();
+        bare.awaitRunning(3, 2);
+        assertThat(onlyDigest(bare.running(3))).isNotEqualTo(first);
+        assertThat(user.type(shown).succeeded().strip()).isEqualTo(image);
+
+        user.type("docker service update --detach --no-resolve-image --image redis:3.0.6 bare").succeeded();
+        bare.awaitRunning(4, 2);
+        user.type("docker service rm bare").succeeded();
+    }
+
+    @Test
     void aStackLooksItsTagsUpAnew() throws IOException {
         String image = registry.name() + "/team/store:latest";
         registry.push(ENGINE.get(), "redis:3.0.6", image);

@@ -5,6 +5,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import dev.mure.node.template.Json;
 import dev.mure.v1.SentField;
@@ -87,6 +88,30 @@ public final class SpecJson {
     /** Whether a field is the image, which clients send with its digest. */
     public static boolean isImage(SentField field) {
         return field.getPathList().equals(IMAGE);
+    }
+
+    /**
+     * The sent image as a field, even if it is this spec's. An image without a field is shown with its digest, and a client that sent a bare
+     * tag must get it back.
+     */
+    public SentField imageOf(SpecJson sent) {
+        return SentField.newBuilder()
+                .addAllPath(IMAGE)
+                .setStoredHash(hash(at(json, IMAGE)))
+                .setJson(ByteString.copyFromUtf8(text(at(sent.json, IMAGE))))
+                .build();
+    }
+
+    /** This spec as it was sent. An image that no client of Docker's wrote gets the digest to which it is pinned, if there is one. */
+    public SpecJson with(List<SentField> fields, String imageDigest) {
+        SpecJson sent = with(fields);
+        JsonElement image = at(json, IMAGE);
+        if (image == null || fields.stream().anyMatch(field -> isImage(field) && field.getStoredHash() == hash(image))) {
+            return sent;
+        }
+        JsonObject pinned = sent.json.deepCopy();
+        set(pinned, IMAGE, new JsonPrimitive(TaggedImage.pinned(image.getAsString(), imageDigest)));
+        return new SpecJson(pinned);
     }
 
     /** The fields with which {@link #with} turns this spec into the sent one. */

@@ -2,10 +2,11 @@ package dev.mure.docker;
 
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ImageChoice;
+import java.util.Optional;
 
 /**
  * The image of a spec that a client sends. Clients write the digest that they were told behind the tag; here the tag stays in the spec and the
- * digest is the revision's. What was not looked up for them is not looked up later either.
+ * digest is the revision's.
  *
  * @param name as it is stored
  * @param digest empty where there is none behind a tag
@@ -20,6 +21,19 @@ public record TaggedImage(String name, String digest, ImageChoice choice) {
         return digest.isEmpty()
                 ? new TaggedImage(image, "", ImageChoice.IMAGE_CHOICE_UNSPECIFIED)
                 : new TaggedImage(parts.withoutDigest().reference(), digest, ImageChoice.IMAGE_CHOICE_LOOK_UP);
+    }
+
+    /** Whether the client named no digest. A swarm pulls such an image for each new task, so this is how clients ask for the newest one. */
+    public boolean isBare() {
+        return digest.isEmpty() && name.indexOf('@') < 0;
+    }
+
+    /** The image as clients are shown it, so that sending it back keeps the digest. */
+    public static String pinned(String stored, String digest) {
+        ImageName parts = ImageName.parse(stored);
+        return digest.isEmpty() || parts.digest().isPresent()
+                ? stored
+                : new ImageName(parts.name(), Optional.of(parts.version()), Optional.of(digest)).reference();
     }
 
     /** One that stays what it is if the client does not say otherwise. */

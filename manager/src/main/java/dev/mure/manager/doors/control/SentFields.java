@@ -35,7 +35,10 @@ public record SentFields(List<SentField> fields) {
     public static SentFields of(ClusterState state, ServiceSpec requested, SentSpec sent, ServiceSpec stored) {
         SpecJson json = SpecJson.of(requested, 0).with(sent.getFieldsList())
                 .withNetworks(target -> shownTarget(state, stored, target));
-        return new SentFields(SpecJson.of(stored, 0).differencesOf(json));
+        SpecJson complete = SpecJson.of(stored, 0);
+        return new SentFields(Stream.concat(
+                complete.differencesOf(json).stream().filter(field -> !SpecJson.isImage(field)),
+                Stream.of(complete.imageOf(json))).toList());
     }
 
     /** A swarm replaces a network's name with its id. A network that the service runs without is not shown. */

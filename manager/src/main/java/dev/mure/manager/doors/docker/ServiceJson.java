@@ -46,7 +46,7 @@ final class ServiceJson {
 
     private static SpecJson spec(DockerSpec spec, int slots, boolean insertDefaults) {
         SpecJson complete = SpecJson.of(spec.getSpec(), slots);
-        SpecJson sent = complete.with(spec.getSentFieldsList());
+        SpecJson sent = complete.with(spec.getSentFieldsList(), spec.getImageDigest());
         return insertDefaults ? sent.withDefaultsOf(complete) : sent;
     }
 

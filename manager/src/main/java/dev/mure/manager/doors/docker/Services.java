@@ -124,7 +124,8 @@ final class Services {
                 .setRequest(requests.id())
                 .setSpec(missing.without(spec.build()))
                 .setImageChoice(image.choice())
-                .setImageDigest(image.digest());
+                .setImageDigest(image.digest())
+                .setRefreshImage(image.isBare());
         creation.setSent(sent(request, creation.getSpec(), 0));
         RegistryAuth.of(request, image.name()).ifPresent(creation::setRegistryLogin);
         CreateServiceResponse created = request.call(ControlGrpc.getCreateServiceMethod(), creation.build());
@@ -175,7 +176,8 @@ final class Services {
                 .setSpecVersion(version)
                 .setSpec(named)
                 .setImageChoice(image.choice())
-                .setImageDigest(image.digest());
+                .setImageDigest(image.digest())
+                .setRefreshImage(image.isBare());
         update.setSent(sent(request, update.getSpec(), service.getDesiredTasks()));
         RegistryAuth.of(request, image.name()).ifPresent(update::setRegistryLogin);
         return DockerAnswer.json(new Document().put("Warnings", warnings(read, missing,

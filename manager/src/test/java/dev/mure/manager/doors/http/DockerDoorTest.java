@@ -149,6 +149,19 @@ class DockerDoorTest extends OpenDoor {
         assertThat(revision().getImageDigest()).isEqualTo(second);
     }
 
+    @Test
+    void aBareTagIsLookedUpAndComesBackBare() throws IOException {
+        String first = "sha256:" + "a".repeat(64);
+        registrySays(first);
+        String image = "host:5000/team/web:1";
+        assertThat(send("POST", "/services/create", WEB.replace("web:1", image)).status()).isEqualTo(201);
+        assertThat(revision().getImageDigest()).isEqualTo(first);
+        assertThat(get("/services/web").toString()).contains('"' + image + '"').doesNotContain(first);
+
+        manager.state.apply(Mutation.newBuilder().setPutRevision(revision().toBuilder().clearSentFields()).build());
+        assertThat(get("/services").toString()).as("as if mure had written it").contains(image + '@' + first);
+    }
+
     /** Clients warn of it and go on with the tag. */
     @Test
     void saysWhyATagMeansNothing() throws IOException {

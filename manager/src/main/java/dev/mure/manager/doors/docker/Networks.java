@@ -83,9 +83,10 @@ final class Networks {
     private static DockerAnswer inspect(DockerRequest request) throws DockerFault {
         String name = request.id();
         // Clients resolve a service's networks to ids. Each engine has its own id for these, so the name serves as one.
-        if (name.equals(BuiltInNetworks.HOST) || name.equals(BuiltInNetworks.BRIDGE)) {
+        if (BuiltInNetworks.contains(name)) {
             return DockerAnswer.json(new Document().put("Name", name).put("Id", name)
-                    .put("Scope", NetworkDocument.SCOPE).put("Driver", name));
+                    .put("Scope", NetworkDocument.SCOPE)
+                    .put("Driver", name.equals(BuiltInNetworks.NONE) ? "null" : name));
         }
         return DockerAnswer.json(NetworkDocument.of(request.call(ControlGrpc.getListNetworksMethod(),
                 ListNetworksRequest.newBuilder().addNetworks(request.id()).build()).getNetworks(0),

@@ -169,7 +169,7 @@ final class Agent {
                     tasks, outbox, new NodeAnswers(runtime, streams, tasks), images,
                     new RouteBook(traffic, networks, overlays),
                     address -> dial(secured, address), settings, new Random(),
-                    standing -> follow(standing, renewal, departure), engine::trouble);
+                    standing -> follow(standing, renewal, departure), engine::trouble, networks::containers);
             Thread renewing = Thread.ofVirtual().name("certificate-renewal").start(() -> renewAsLongAsItRuns(renewal));
             remaining = Optional.of(traffic);
             try (streams; AgentDoor operators = new AgentDoor(enrolment.folder(), departure)) {

@@ -13,12 +13,15 @@ import dev.mure.agent.runtime.Attachments;
 import dev.mure.agent.runtime.Attachments.Attachment;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.docker.AttachedContainerWatcher;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.task.HeldTasks;
 import dev.mure.agent.traffic.Traffic;
 import dev.mure.v1.Assignment;
+import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.NetworkMembership;
+import dev.mure.v1.Route;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +49,7 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     private final NameServer names = new NameServer();
     /** An agent that manages no containers leaves its machine's rules alone. */
     private final Optional<PortRules> portRules;
+    private final Optional<AttachedContainerWatcher> containers;
     private volatile Optional<Node> node = Optional.empty();
     private volatile RouteTable routes = RouteTable.EMPTY;
     private volatile NetworkMembership membership =
@@ -57,6 +61,7 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKey) {
         networks = new NodeNetworks(new NodeNetworks.Settings(nodeId, meshKey, this::port),
                 MachineCommands.ofThisMachine(), engine);
+        containers = engine.map(own -> own.containers(NodeNetworks.LABEL, this::name));
         portRules = engine.map(_ -> new PortRules(MachineCommands.ofThisMachine(), nodeId,
                 networks::isInMesh, () -> node.orElseThrow().traffic));
     }
@@ -94,7 +99,16 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
         return done.thenRun(() -> {
             listen();
             portRules.ifPresent(PortRules::lookAgain);
+            if (networks.meshAddress().isPresent()
+                    && now.mesh().getNetworksList().stream().anyMatch(one -> one.getNetwork().getAttachable())) {
+                containers.ifPresent(AttachedContainerWatcher::start);
+            }
         });
+    }
+
+    /** The plain containers in attachable networks; empty while they are unknown. Does not block. */
+    Optional<AttachedContainers> containers() {
+        return containers.flatMap(AttachedContainerWatcher::current);
     }
 
     /** What tasks answer to clients. */
@@ -142,7 +156,10 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     /** A task of this node asks for names before others are sent to it. */
     private synchronized void name() {
         RouteTable now = routes;
-        names.follow(Names.of(now.mesh(), now.services().values(),
+        // A container of this node sends queries before the managers know of it.
+        List<Route> all = new ArrayList<>(now.services().values());
+        containers().ifPresent(own -> all.add(Route.newBuilder().setContainers(own).build()));
+        names.follow(Names.of(now.mesh(), all,
                 node.map(known -> known.tasks.inNetworks()).orElse(List.of())));
     }
 
@@ -184,6 +201,7 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     @Override
     public void close() {
         looking.interrupt();
+        containers.ifPresent(AttachedContainerWatcher::close);
         names.close();
         portRules.ifPresent(PortRules::close);
         networks.close();

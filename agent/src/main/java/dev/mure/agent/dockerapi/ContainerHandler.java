@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import dev.mure.agent.names.MachineServers;
 import dev.mure.agent.runtime.docker.EngineSocket;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,6 +34,9 @@ final class ContainerHandler {
         }
         JsonObject container = given.get().deepCopy();
         resolveNetworks(container, new NetworkResolver(backends));
+        if (ContainerDns.isCandidate(container)) {
+            ContainerDns.add(container, EngineNetworks.list(backends.engine()), MachineServers::forContainers);
+        }
         replaceSocketMounts(container, socket);
         return backends.engine().call(container.equals(given.get()) ? request : request.withText(container.toString()));
     }
@@ -57,9 +61,11 @@ final class ContainerHandler {
 
     Response inspect(Request request) throws ApiException {
         Response response = backends.engine().call(request);
-        return EngineNetworks.mentionsId(response.body(), NETWORK_ID)
-                ? response.withBody(EngineNetworks.list(backends.engine()).withClusterIds(response.body()))
-                : response;
+        if (!EngineNetworks.mentionsId(response.body(), NETWORK_ID) && !ContainerDns.mayHaveServers(response.body())) {
+            return response;
+        }
+        EngineNetworks networks = EngineNetworks.list(backends.engine());
+        return response.withBody(ContainerDns.hide(networks.withClusterIds(response.body()), networks));
     }
 
     private static void resolveNetworks(JsonObject container, NetworkResolver resolver) throws IOException {

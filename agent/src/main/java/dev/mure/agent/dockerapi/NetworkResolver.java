@@ -30,7 +30,7 @@ final class NetworkResolver {
      * @throws ApiException if the network is not attachable, or cannot exist on this node
      */
     String attach(String reference) throws IOException {
-        if (PREDEFINED.contains(reference) || reference.startsWith("container:")) {
+        if (!isUserDefined(reference)) {
             return reference;
         }
         String name = resolved.get(reference);
@@ -39,6 +39,10 @@ final class NetworkResolver {
             resolved.put(reference, name);
         }
         return name;
+    }
+
+    static boolean isUserDefined(String reference) {
+        return !PREDEFINED.contains(reference) && !reference.startsWith("container:");
     }
 
     private String resolve(String reference) throws IOException {

@@ -1,6 +1,7 @@
 package dev.mure.agent.names;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The machine's own name servers, as its {@code /etc/resolv.conf} names them. */
-final class MachineServers implements Supplier<List<InetSocketAddress>> {
+public final class MachineServers implements Supplier<List<InetSocketAddress>> {
 
     private static final Logger log = LoggerFactory.getLogger(MachineServers.class);
 
@@ -37,6 +38,26 @@ final class MachineServers implements Supplier<List<InetSocketAddress>> {
             log.debug("{} can't be read", file, e);
         }
         return known;
+    }
+
+    /** Returns the machine's IPv4 name servers that a container can reach; behind systemd-resolved, its upstream ones. */
+    public static List<String> forContainers() {
+        return Stream.of("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
+                .map(file -> read(Path.of(file)).stream().map(InetSocketAddress::getAddress)
+                        .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
+                        .map(InetAddress::getHostAddress).toList())
+                .filter(servers -> !servers.isEmpty())
+                .findFirst()
+                .orElse(List.of());
+    }
+
+    private static List<InetSocketAddress> read(Path file) {
+        try {
+            return parse(Files.readString(file, StandardCharsets.ISO_8859_1));
+        } catch (IOException e) {
+            log.debug("Cannot read {}", file, e);
+            return List.of();
+        }
     }
 
     static List<InetSocketAddress> parse(String text) {

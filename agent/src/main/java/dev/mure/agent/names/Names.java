@@ -3,6 +3,7 @@ package dev.mure.agent.names;
 import dev.mure.agent.names.NetworkNames.Member;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.Assignment;
+import dev.mure.v1.AttachedContainer;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.NetworkAddress;
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
  * @param networks
  *            all of them, ordered by name: of two that know a name the first one counts
  * @param tasks
- *            each known task, by each of its addresses
+ *            each known task and plain container, by each of its addresses
  * @param stackServices
  *            the names of services that are in stacks, in lower case
  * @param servers
@@ -40,8 +41,13 @@ import java.util.stream.Stream;
 public record Names(List<NetworkNames> networks, Map<String, Caller> tasks, Set<String> stackServices,
         Map<String, List<String>> servers, Optional<AddressRange> mesh) {
 
-    /** @param stack empty if it is in none */
-    record Caller(List<NetworkNames> networks, String stack) {}
+    /**
+     * A task or a plain container that sends queries.
+     *
+     * @param stack empty if it is in none
+     * @param localGateway whether it reaches the outside through a network that is not the cluster's
+     */
+    record Caller(List<NetworkNames> networks, String stack, boolean localGateway) {}
 
     private static final Pattern REVERSE = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)\\.(\\d+)\\.in-addr\\.arpa");
 
@@ -60,10 +66,17 @@ public record Names(List<NetworkNames> networks, Map<String, Caller> tasks, Set<
         BiConsumer<List<NetworkAddress>, String> note = (addresses, stack) -> {
             List<NetworkNames> seen = networks.stream().filter(network -> addresses.stream()
                     .anyMatch(address -> address.getNetworkId().equals(network.id()))).toList();
-            addresses.forEach(address -> tasks.put(address.getAddress(), new Caller(seen, stack)));
+            addresses.forEach(address -> tasks.put(address.getAddress(), new Caller(seen, stack, false)));
         };
         Map<String, String> stacks = new HashMap<>();
         Set<String> stackServices = new HashSet<>();
+        for (AttachedContainer container : routes.stream()
+                .flatMap(route -> route.getContainers().getContainersList().stream()).toList()) {
+            List<NetworkNames> seen = networks.stream().filter(network -> container.getEndpointsList().stream()
+                    .anyMatch(endpoint -> endpoint.getNetworkId().equals(network.id()))).toList();
+            container.getEndpointsList().forEach(
+                    endpoint -> tasks.put(endpoint.getAddress(), new Caller(seen, "", container.getLocalGateway())));
+        }
         for (Route route : routes) {
             Stream.concat(route.getStartingList().stream(), route.getTargetsList().stream())
                     .forEach(task -> note.accept(task.getAddressesList(), route.getStack()));
@@ -94,8 +107,10 @@ public record Names(List<NetworkNames> networks, Map<String, Caller> tasks, Set<
                     .<Answer>map(Answer.Host::new).orElseGet(Answer.Unknown::new);
         }
         return ServiceQuery.of(wanted).stream().flatMap(query -> resolve(caller, query).stream()).findFirst()
+                .or(() -> seen.stream().map(network -> network.containers().get(wanted)).filter(Objects::nonNull)
+                        .findFirst().map(List::copyOf))
                 .<Answer>map(Answer.Addresses::new)
-                .orElseGet(() -> otherwise(asker, seen));
+                .orElseGet(() -> otherwise(asker, caller));
     }
 
     /** Empty if the name is not one of the caller's networks. */
@@ -126,20 +141,20 @@ public record Names(List<NetworkNames> networks, Map<String, Caller> tasks, Set<
     }
 
     /** Nothing goes out of an internal network, so no questions do: they could carry data. */
-    private Answer otherwise(String asker, List<NetworkNames> seen) {
-        return seen.stream().allMatch(NetworkNames::internal)
+    private Answer otherwise(String asker, Caller caller) {
+        return !caller.localGateway && caller.networks.stream().allMatch(NetworkNames::internal)
                 ? new Answer.Unknown()
                 : new Answer.Elsewhere(servers.getOrDefault(asker, List.of()));
     }
 
-    /** A container that is no task, or a task that stops on another node, is known by its address alone. */
+    /** A plain container that has just started, or a task that stops on another node, is known by its address alone. */
     private Caller caller(String asker) {
         Caller known = tasks.get(asker);
         return known != null
                 ? known
                 : new Caller(AddressRange.parse(asker).stream()
                         .flatMap(address -> networks.stream().filter(network -> network.range().contains(address)))
-                        .toList(), "");
+                        .toList(), "", false);
     }
 
     /** Whether only Mure gives such addresses. */

@@ -1,6 +1,8 @@
 package dev.mure.agent.names;
 
 import dev.mure.node.AddressRange;
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.ContainerEndpoint;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Route;
@@ -13,6 +15,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -20,11 +25,16 @@ import java.util.stream.Stream;
  *
  * @param services
  *            by name and alias, in lower case; services may share an alias
+ * @param containers
+ *            addresses of plain containers by name and alias, in lower case
  * @param hosts
  *            names by address
  */
 record NetworkNames(String id, AddressRange range, boolean internal, Map<String, List<Member>> services,
-        Map<String, String> hosts) {
+        Map<String, Set<String>> containers, Map<String, String> hosts) {
+
+    /** Not every name of a container fits into a DNS response. */
+    private static final Pattern HOST_NAME = Pattern.compile("(?=.{1,253}$)[\\w-]{1,63}(\\.[\\w-]{1,63})*");
 
     /** A service in this network. */
     record Member(Route route, RouteNetwork network) {
@@ -55,7 +65,7 @@ record NetworkNames(String id, AddressRange range, boolean internal, Map<String,
     static Optional<NetworkNames> of(MeshNetwork network, Collection<Route> routes) {
         return AddressRange.parse(network.getNetwork().getSubnet()).map(range -> {
             NetworkNames names = new NetworkNames(network.getId(), range, network.getNetwork().getInternal(),
-                    new HashMap<>(), new HashMap<>());
+                    new HashMap<>(), new HashMap<>(), new HashMap<>());
             routes.forEach(names::add);
             return names;
         });
@@ -68,6 +78,19 @@ record NetworkNames(String id, AddressRange range, boolean internal, Map<String,
     private void add(Route route) {
         route.getNetworksList().stream().filter(network -> network.getNetworkId().equals(id))
                 .forEach(network -> add(new Member(route, network)));
+        for (AttachedContainer container : route.getContainers().getContainersList()) {
+            container.getEndpointsList().stream().filter(endpoint -> endpoint.getNetworkId().equals(id))
+                    .forEach(endpoint -> add(container.getName(), endpoint));
+        }
+    }
+
+    private void add(String container, ContainerEndpoint endpoint) {
+        Stream.concat(Stream.of(container), endpoint.getAliasesList().stream())
+                .forEach(name -> containers.computeIfAbsent(name.toLowerCase(Locale.ROOT), _ -> new TreeSet<>())
+                        .add(endpoint.getAddress()));
+        if (HOST_NAME.matcher(container).matches()) {
+            hosts.putIfAbsent(endpoint.getAddress(), container);
+        }
     }
 
     private void add(Member member) {

@@ -57,6 +57,7 @@ record Firewall(String meshDevice, AddressRange mesh, String address, String sec
              chain pre { type nat hook prerouting priority -110;
               ip saddr . ip daddr @same ip daddr vmap @services
               ip saddr @nets ip daddr $second_server goto names
+              ip saddr @attached ip daddr @gateways meta l4proto { tcp, udp } th dport 53 goto own_names
               ip saddr @attached ip daddr != @nets meta l4proto { tcp, udp } th dport 53 goto own_names; }
              chain own_names { dnat to $own_address; }
              chain out { type nat hook output priority -110;
@@ -122,6 +123,7 @@ record Firewall(String meshDevice, AddressRange mesh, String address, String sec
                 + set("virtual", "ipv4_addr", true, networks.stream().map(network -> network.virtualIps().toString()))
                 + set("internal", "ipv4_addr", true, ranges(Bridge::internal, Bridge::range))
                 + set("attached", "ipv4_addr", true, ranges(Bridge::attachable, Bridge::given))
+                + set("gateways", "ipv4_addr", false, bridges.stream().filter(Bridge::attachable).map(Bridge::gateway))
                 + set("same", "ipv4_addr . ipv4_addr", true,
                         networks.stream().map(network -> network.range() + " . " + network.range()))
                 + set("from", "ifname . ipv4_addr", true, ways)

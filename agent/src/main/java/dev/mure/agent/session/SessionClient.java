@@ -9,6 +9,7 @@ import dev.mure.agent.task.HeldTasks;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.Assignments;
+import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.Hello;
 import dev.mure.v1.ManagerMessage;
@@ -69,6 +70,7 @@ public final class SessionClient {
     private final Random random;
     private final Consumer<NodeStanding> standing;
     private final Supplier<String> trouble;
+    private final Supplier<Optional<AttachedContainers>> containers;
     private final ManagerRoster roster;
 
     // Only the thread of run().
@@ -88,13 +90,16 @@ public final class SessionClient {
      *            told what the cluster wants of this node; must not block
      * @param trouble
      *            what keeps the node from taking tasks; empty if nothing does
+     * @param containers
+     *            the plain containers in attachable networks; empty while they are unknown
      */
     public SessionClient(String nodeId, String nodeName, Supplier<NodeDescription> description, List<String> join,
             ClusterFile cluster,
             HeldTasks tasks, StatusOutbox outbox, NodeAnswers answers, ImageCleanup images,
             RouteBook routes, Function<String, ManagedChannel> dial,
             SessionSettings settings,
-            Random random, Consumer<NodeStanding> standing, Supplier<String> trouble) {
+            Random random, Consumer<NodeStanding> standing, Supplier<String> trouble,
+            Supplier<Optional<AttachedContainers>> containers) {
         this.nodeId = nodeId;
         this.nodeName = nodeName;
         this.description = description;
@@ -109,6 +114,7 @@ public final class SessionClient {
         this.random = random;
         this.standing = standing;
         this.trouble = trouble;
+        this.containers = containers;
         this.roster = new ManagerRoster(join, cluster.record().managers(), random);
     }
 
@@ -317,18 +323,22 @@ public final class SessionClient {
     // --- The sending thread
 
     private void send(ManagerStream stream, Duration heartbeat, NodeDescription told) {
+        Optional<AttachedContainers> sent = Optional.empty();
         try {
             while (true) {
                 Optional<StatusReport> report = outbox.await(heartbeat);
-                AgentMessage.Builder message = AgentMessage.newBuilder();
                 if (report.isPresent()) {
-                    message.setStatuses(report.get());
-                } else {
-                    message.setHeartbeat(Heartbeat.newBuilder()
-                            .setTrouble(trouble.get())
-                            .addAllSpareImages(images.asking()));
+                    stream.send(AgentMessage.newBuilder().setStatuses(report.get()).build(), settings.ackLimit());
                 }
-                stream.send(message.build(), settings.ackLimit());
+                Optional<AttachedContainers> attached = containers.get();
+                boolean changed = !attached.equals(sent);
+                if (report.isEmpty() || changed) {
+                    Heartbeat.Builder beat =
+                            Heartbeat.newBuilder().setTrouble(trouble.get()).addAllSpareImages(images.asking());
+                    attached.filter(_ -> changed).ifPresent(beat::setContainers);
+                    sent = attached;
+                    stream.send(AgentMessage.newBuilder().setHeartbeat(beat).build(), settings.ackLimit());
+                }
                 if (!description.get().equals(told) || (!tasks.isAdopted() && trouble.get().isEmpty())) {
                     throw new SessionEndedException(
                             "the container engine or the node's address has changed: a new session says so");

@@ -6,6 +6,9 @@ import static dev.mure.agent.names.TestNetworks.route;
 import static dev.mure.agent.names.TestNetworks.task;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.ContainerEndpoint;
 import dev.mure.v1.Mesh;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -183,5 +186,40 @@ class NamesTest {
                 .names();
 
         assertThat(said(members, IN_SHOP, name)).isEqualTo(found);
+    }
+
+    private static AttachedContainer.Builder container(String name, String network, String address, String... aliases) {
+        return AttachedContainer.newBuilder().setName(name).addEndpoints(ContainerEndpoint.newBuilder()
+                .setNetworkId(network).setAddress(address).addAllAliases(List.of(aliases)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "127.64.1.2, plain,       127.64.2.2",
+        "127.64.1.2, CACHE,       127.64.2.2 127.64.3.2",
+        "127.64.1.2, 2.2.64.127.in-addr.arpa, is plain",
+        // A service comes first, and other networks are not seen.
+        "127.64.1.2, db,          127.64.0.5",
+        "127.64.1.2, sealed,      elsewhere",
+        // A container sees all its networks.
+        "127.64.3.2, sealed,      127.65.2.2",
+        // In an internal network, only one with another gateway looks up outside names.
+        "127.65.2.2, example.com, unknown",
+        "127.65.2.3, example.com, elsewhere",
+    })
+    void plainContainersHaveNames(String asker, String name, String found) {
+        Names all = new TestNetworks()
+                .network("shop", "127.64.0.0/18", false)
+                .network("vault", "127.65.0.0/18", true)
+                .service(route("db", in("shop", "127.64.0.5")))
+                .service(route("").setContainers(AttachedContainers.newBuilder()
+                        .addContainers(container("plain", "shop", "127.64.2.2", "cache", "db"))
+                        .addContainers(container("both", "shop", "127.64.3.2", "cache").addEndpoints(
+                                ContainerEndpoint.newBuilder().setNetworkId("vault").setAddress("127.65.3.2")))
+                        .addContainers(container("sealed", "vault", "127.65.2.2"))
+                        .addContainers(container("proxy", "vault", "127.65.2.3").setLocalGateway(true))))
+                .names();
+
+        assertThat(said(all, asker, name)).isEqualTo(found);
     }
 }

@@ -36,6 +36,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -347,7 +348,7 @@ class SessionClientTest {
                             table),
                     cleanup, new RouteBook(taken -> routes.apply(taken)), dial,
                     settings,
-                    new Random(1), _ -> {}, () -> "");
+                    new Random(1), _ -> {}, () -> "", Optional::empty);
             thread = Thread.ofVirtual().name("agent").start(() -> {
                 try {
                     client.run();

@@ -87,7 +87,7 @@ final class SimulatedNode implements AutoCloseable {
             cluster.update(record -> record.joined(clusterId).served(joined.clusterEpoch(), joined.index()));
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
                     new NodeAnswers(runtime, streams, tasks), images, new RouteBook(), dial, settings, random, _ -> {},
-                    () -> "").run();
+                    () -> "", Optional::empty).run();
         }
     }
 

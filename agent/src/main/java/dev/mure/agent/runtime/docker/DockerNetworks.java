@@ -75,6 +75,16 @@ public final class DockerNetworks implements AutoCloseable {
         }
     }
 
+    /**
+     * Returns a watcher that is not started yet.
+     *
+     * @param label marks the networks of the cluster, and has their ids
+     * @param changed called on the watcher's thread
+     */
+    public AttachedContainerWatcher containers(String label, Runnable changed) {
+        return new AttachedContainerWatcher(engine, label, changed);
+    }
+
     public List<Found> list() throws RuntimeFailure, InterruptedException {
         try {
             return engine.call("list networks", ASK_LIMIT, docker -> {

@@ -68,6 +68,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private final Sessions sessions;
     private final ReportQueue reports;
     private final SharedRoutes routes;
+    private final ReportedContainers containers = new ReportedContainers();
     private final UnseenChanges unseen = new UnseenChanges();
     private final Semaphore wakes = new Semaphore(0);
     private final OpenQuestions questions = new OpenQuestions();
@@ -365,6 +366,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             trouble = now;
             reports.complain(this, now);
         }
+        containers.uncommitted(heartbeat, applied.current(), nodeId)
+                .ifPresent(found -> reports.observeContainers(this, found));
         if (heartbeat.getSpareImagesCount() > 0) {
             stream.send(ManagerMessage.newBuilder()
                     .setSpareImages(SpareImages.newBuilder()

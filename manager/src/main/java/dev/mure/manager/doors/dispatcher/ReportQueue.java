@@ -1,6 +1,7 @@
 package dev.mure.manager.doors.dispatcher;
 
 import dev.mure.manager.doors.api.Reports;
+import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.NodeObservations;
 import dev.mure.v1.ReportRequest;
 import dev.mure.v1.SessionLost;
@@ -62,6 +63,8 @@ final class ReportQueue {
         private Optional<String> trouble = Optional.empty();
         /** State index of the routes that it has taken, if the leader waits for that; else 0. */
         private long routesTaken;
+        /** Not kept after a failure: the session reports them until the state has them. */
+        private Optional<AttachedContainers> containers = Optional.empty();
     }
 
     private record Sent(Reporter reporter, List<TaskObservation> observations, List<VolumeDeletion> volumes,
@@ -113,6 +116,10 @@ final class ReportQueue {
     /** @param trouble of the session's node; empty if it is over */
     void complain(Reporter reporter, String trouble) {
         change(() -> observed.computeIfAbsent(reporter, none -> new Observed()).trouble = Optional.of(trouble));
+    }
+
+    void observeContainers(Reporter reporter, AttachedContainers containers) {
+        change(() -> observed.computeIfAbsent(reporter, none -> new Observed()).containers = Optional.of(containers));
     }
 
     /** The session's agent has taken the routes of that state index. */
@@ -249,14 +256,18 @@ final class ReportQueue {
             session.getValue().volumes.clear();
             long routes = session.getValue().routesTaken;
             session.getValue().routesTaken = 0;
+            Optional<AttachedContainers> containers = session.getValue().containers;
+            session.getValue().containers = Optional.empty();
+            bytes += containers.map(AttachedContainers::getSerializedSize).orElse(0);
             sent.add(new Sent(session.getKey(), taken, volumes, session.getValue().sequence, trouble, routes));
-            if (!taken.isEmpty() || !volumes.isEmpty() || trouble.isPresent() || routes > 0) {
+            if (!taken.isEmpty() || !volumes.isEmpty() || trouble.isPresent() || routes > 0 || containers.isPresent()) {
                 NodeObservations.Builder seen = NodeObservations.newBuilder()
                         .setNodeId(session.getKey().nodeId())
                         .setSessionId(session.getKey().id())
                         .addAllObservations(taken)
                         .addAllDeletedVolumes(volumes);
                 trouble.ifPresent(seen::setTrouble);
+                containers.ifPresent(seen::setContainers);
                 if (routes > 0) {
                     seen.setRoutesTaken(routes);
                 }

@@ -1,5 +1,6 @@
 package dev.mure.manager.doors.peer;
 
+import dev.mure.manager.planning.network.NodeContainers;
 import dev.mure.manager.planning.storage.FormerNodes;
 import dev.mure.manager.planning.storage.VolumeDeletions;
 import dev.mure.manager.replication.leader.Decided;
@@ -45,6 +46,9 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
         for (NodeObservations seen : report.getObservedList()) {
             if (seen.getSessionId().equals(sessionOf(pending, seen.getNodeId(), openedHere))) {
                 observe(pending, seen, mutations);
+                if (seen.hasContainers()) {
+                    NodeContainers.update(pending, seen.getNodeId(), seen.getContainers()).ifPresent(mutations::add);
+                }
                 noteTrouble(pending, seen, openedHere.containsKey(seen.getNodeId()), mutations);
             }
         }

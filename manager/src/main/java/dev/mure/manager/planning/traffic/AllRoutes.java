@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 /**
  * All that agents are told of the ways to tasks, and the messages that lead from one such whole to another.
  *
- * @param services by id
+ * @param services by id; also the routes of {@link ContainerRoutes}
  * @param removedNodes their ids
  */
 public record AllRoutes(Map<String, Route> services, List<String> removedNodes, Mesh mesh) {
@@ -49,7 +49,9 @@ public record AllRoutes(Map<String, Route> services, List<String> removedNodes, 
     private Map<String, Route> servicesAfter(ClusterState state, StateDelta delta) {
         Map<String, Optional<Route>> changed = new HashMap<>();
         for (String service : concerned(state, delta)) {
-            Optional<Route> now = ServiceRoutes.of(state, service);
+            Optional<Route> now = ContainerRoutes.nodeOf(service)
+                    .map(node -> ContainerRoutes.of(state, node))
+                    .orElseGet(() -> ServiceRoutes.of(state, service));
             if (!now.equals(Optional.ofNullable(services.get(service)))) {
                 changed.put(service, now);
             }
@@ -67,8 +69,10 @@ public record AllRoutes(Map<String, Route> services, List<String> removedNodes, 
         if (delta.restored()) {
             concerned.addAll(services.keySet());
             state.services().stream().map(Service::getId).forEach(concerned::add);
+            state.nodes().forEach(node -> concerned.add(ContainerRoutes.id(node.getId())));
         }
         for (String node : delta.nodes()) {
+            concerned.add(ContainerRoutes.id(node));
             state.tasksOnNode(node).stream().map(Task::getServiceId).forEach(concerned::add);
         }
         return concerned;

@@ -95,6 +95,8 @@ final class Mutations {
             case PUT_OBJECT -> putObject(mutation.getPutObject());
             case REMOVE_OBJECT -> removeObject(mutation.getRemoveObject());
             case SETTLE_ROUTES -> settleRoutes(mutation.getSettleRoutes());
+            case SET_NODE_CONTAINERS -> changeNode(mutation.getSetNodeContainers().getNodeId(),
+                    node -> node.setContainers(mutation.getSetNodeContainers().getContainers()));
             case SET_MESH_NUMBER -> setMeshNumber(mutation.getSetMeshNumber());
             case SET_VIRTUAL_IPS -> setVirtualIps(mutation.getSetVirtualIps());
             case KIND_NOT_SET ->

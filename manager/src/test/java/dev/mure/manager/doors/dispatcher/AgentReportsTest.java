@@ -3,6 +3,11 @@ package dev.mure.manager.doors.dispatcher;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.v1.AgentMessage;
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.Heartbeat;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.TaskState;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -98,5 +103,23 @@ class AgentReportsTest extends AgentSessions {
 
     private TaskState observed(String taskId) {
         return state.current().task(taskId).orElseThrow().getStatus().getState();
+    }
+
+    @Test
+    void plainContainersAreStoredOnceTheClusterHasTheirLevel() throws Exception {
+        AttachedContainers containers =
+                AttachedContainers.newBuilder().addContainers(AttachedContainer.newBuilder().setName("db")).build();
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            agent.welcomed();
+            agent.send(AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setContainers(containers)).build());
+            agent.report(1, "nobodys", TaskState.TASK_STATE_RUNNING);
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
+            assertThat(state.current().node("n1").orElseThrow().hasContainers()).isFalse();
+
+            state.apply(Mutation.newBuilder().setRaiseFeatureLevel(10).build());
+            agent.heartbeat();
+
+            await().until(() -> state.current().node("n1").orElseThrow().getContainers().equals(containers));
+        }
     }
 }

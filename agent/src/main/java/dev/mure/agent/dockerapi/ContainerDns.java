@@ -1,0 +1,101 @@
+package dev.mure.agent.dockerapi;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.mure.agent.dockerapi.EngineNetworks.EngineNetwork;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Makes the agent the name server of a container in an overlay network. Without a name server of the container's own,
+ * Engine 28 and later forward its queries from the host's namespace, where the agent cannot intercept them.
+ */
+final class ContainerDns {
+
+    private static final String SERVERS = "Dns";
+    private static final String OPTIONS = "DnsOptions";
+    /** The resolver's default. It displaces an {@code ndots} of the host, with which engines forward no short names. */
+    private static final List<String> NEUTRAL_OPTIONS = List.of("attempts:2");
+    private static final int MAX_SERVERS = 3;
+
+    private ContainerDns() {}
+
+    /** Whether a request to create a container leaves the name servers to the engine, and names a network. */
+    static boolean isCandidate(JsonObject container) {
+        return strings(JsonFields.object(container, "HostConfig"), SERVERS).isEmpty() && !networks(container).isEmpty();
+    }
+
+    /**
+     * Adds the gateway of the container's first overlay network. A query to the gateway has a source address in that
+     * network, whichever network has the container's default route.
+     *
+     * @param fallback name servers for the time after the container is disconnected from that network
+     */
+    static void add(JsonObject container, EngineNetworks engine, Supplier<List<String>> fallback) {
+        Optional<String> gateway = networks(container).stream()
+                .flatMap(name -> engine.bridges().stream().filter(bridge -> bridge.isNamedBy(name)))
+                .flatMap(ContainerDns::gateways)
+                .findFirst();
+        if (gateway.isEmpty()) {
+            return;
+        }
+        JsonObject host = JsonFields.object(container, "HostConfig");
+        host.add(SERVERS, array(Stream.concat(gateway.stream(), fallback.get().stream()).limit(MAX_SERVERS).toList()));
+        if (strings(host, OPTIONS).isEmpty()) {
+            host.add(OPTIONS, array(NEUTRAL_OPTIONS));
+        }
+        container.add("HostConfig", host);
+    }
+
+    /** A cheap test of a response, before it is parsed. */
+    static boolean mayHaveServers(String inspected) {
+        return inspected.contains("\"" + SERVERS + "\":[\"");
+    }
+
+    /** Removes what {@link #add} set from an inspected container: Terraform would replace it for the difference. */
+    static String hide(String inspected, EngineNetworks engine) {
+        Set<String> gateways = engine.bridges().stream().flatMap(ContainerDns::gateways).collect(Collectors.toSet());
+        if (gateways.isEmpty() || !mayHaveServers(inspected)) {
+            return inspected;
+        }
+        JsonObject container = JsonFields.parseObject(inspected).orElseGet(JsonObject::new);
+        JsonObject host = JsonFields.object(container, "HostConfig");
+        if (strings(host, SERVERS).stream().limit(1).noneMatch(gateways::contains)) {
+            return inspected;
+        }
+        host.add(SERVERS, new JsonArray());
+        if (strings(host, OPTIONS).equals(NEUTRAL_OPTIONS)) {
+            host.add(OPTIONS, new JsonArray());
+        }
+        return container + "\n";
+    }
+
+    private static List<String> networks(JsonObject container) {
+        return Stream.concat(Stream.of(JsonFields.string(JsonFields.object(container, "HostConfig"), "NetworkMode")),
+                JsonFields.object(JsonFields.object(container, "NetworkingConfig"), "EndpointsConfig").keySet().stream())
+                .filter(NetworkResolver::isUserDefined)
+                .toList();
+    }
+
+    private static Stream<String> gateways(EngineNetwork bridge) {
+        return JsonFields.objects(JsonFields.object(bridge.json(), "IPAM"), "Config").stream()
+                .map(range -> JsonFields.string(range, "Gateway"))
+                .filter(gateway -> !gateway.isEmpty());
+    }
+
+    private static List<String> strings(JsonObject object, String field) {
+        return object.get(field) instanceof JsonArray array
+                ? array.asList().stream().map(one -> one.isJsonPrimitive() ? one.getAsString() : "").toList()
+                : List.of();
+    }
+
+    private static JsonArray array(List<String> values) {
+        JsonArray array = new JsonArray();
+        values.forEach(array::add);
+        return array;
+    }
+}

@@ -1,0 +1,207 @@
+package dev.mure.agent.runtime.docker;
+
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.Container;
+import com.github.dockerjava.api.model.ContainerNetwork;
+import com.github.dockerjava.api.model.ContainerNetworkSettings;
+import com.github.dockerjava.api.model.Network;
+import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
+import com.google.common.base.Strings;
+import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.ContainerEndpoint;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tracks the engine's running containers that are in the cluster's networks and are not tasks. */
+public final class AttachedContainerWatcher implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(AttachedContainerWatcher.class);
+
+    private static final String EVENTS = "/events?filters=" + URLEncoder.encode(
+            "{\"type\":[\"container\",\"network\"],\"event\":[\"start\",\"die\",\"rename\",\"connect\",\"disconnect\"]}",
+            StandardCharsets.UTF_8);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RETRY = Duration.ofSeconds(1);
+    /** Bounds the engine's load while many containers start. */
+    private static final Duration PAUSE = Duration.ofMillis(200);
+    /** An event may come before the engine's list shows its effect. */
+    private static final Duration PERIOD = Duration.ofSeconds(15);
+    private static final int SHORT_ID = 12;
+    private static final int NOT_FOUND = 404;
+
+    private final EngineConnection engine;
+    private final String networkLabel;
+    private final Runnable changed;
+    private final Semaphore events = new Semaphore(0);
+    private final AtomicBoolean started = new AtomicBoolean();
+    private final Thread reader = Thread.ofVirtual().name("attached-container-events").unstarted(this::readEvents);
+    private final Thread lister = Thread.ofVirtual().name("attached-containers").unstarted(this::listOnEvents);
+    private volatile Optional<AttachedContainers> current = Optional.empty();
+    /** Only inspecting shows aliases, and they change only with the endpoint. Used by the lister. */
+    private final Map<String, List<String>> aliasesByEndpoint = new HashMap<>();
+
+    AttachedContainerWatcher(EngineConnection engine, String networkLabel, Runnable changed) {
+        this.engine = engine;
+        this.networkLabel = networkLabel;
+        this.changed = changed;
+    }
+
+    /** Idempotent. */
+    public void start() {
+        if (started.compareAndSet(false, true)) {
+            reader.start();
+            lister.start();
+        }
+    }
+
+    /** Empty until the engine has answered once. */
+    public Optional<AttachedContainers> current() {
+        return current;
+    }
+
+    private void readEvents() {
+        try {
+            while (true) {
+                try {
+                    var _ = engine.stream("events", Method.GET, EVENTS, response -> {
+                        events.release();
+                        byte[] ignored = new byte[4096];
+                        while (response.getBody().read(ignored) >= 0) {
+                            events.release();
+                        }
+                        return true;
+                    });
+                } catch (RuntimeFailure | Refused e) {
+                    log.debug("Event stream of the engine failed; retrying", e);
+                }
+                Thread.sleep(RETRY);
+            }
+        } catch (InterruptedException e) {
+            log.debug("Stopped reading events");
+        }
+    }
+
+    private void listOnEvents() {
+        try {
+            while (true) {
+                boolean _ = events.tryAcquire(refresh() ? PERIOD.toMillis() : RETRY.toMillis(), TimeUnit.MILLISECONDS);
+                events.drainPermits();
+            }
+        } catch (InterruptedException e) {
+            log.debug("Stopped listing attached containers");
+        }
+    }
+
+    private boolean refresh() throws InterruptedException {
+        try {
+            Optional<AttachedContainers> found = Optional.of(list());
+            if (!found.equals(current)) {
+                current = found;
+                changed.run();
+            }
+            Thread.sleep(PAUSE);
+            return true;
+        } catch (RuntimeFailure | Refused e) {
+            log.debug("Listing attached containers failed; retrying", e);
+            return false;
+        }
+    }
+
+    private AttachedContainers list() throws RuntimeFailure, Refused, InterruptedException {
+        Map<String, String> clusterIds = engine.call("list networks", TIMEOUT,
+                docker -> docker.listNetworksCmd().withFilter("label", List.of(networkLabel)).exec()).stream()
+                .collect(Collectors.toMap(Network::getId, network -> network.getLabels().getOrDefault(networkLabel, "")));
+        List<Container> running = clusterIds.isEmpty()
+                ? List.of()
+                : engine.call("list containers", TIMEOUT,
+                        docker -> docker.listContainersCmd().withNetworkFilter(clusterIds.keySet()).exec());
+        List<AttachedContainer> found = new ArrayList<>();
+        for (Container container : running) {
+            if (container.getLabels() == null || !container.getLabels().containsKey(ContainerLabels.TASK)) {
+                found.add(describe(container, clusterIds));
+            }
+        }
+        aliasesByEndpoint.keySet().retainAll(running.stream().flatMap(container -> endpoints(container).stream())
+                .map(ContainerNetwork::getEndpointId).collect(Collectors.toSet()));
+        found.sort(Comparator.comparing(AttachedContainer::getName));
+        return AttachedContainers.newBuilder().addAllContainers(found).build();
+    }
+
+    private AttachedContainer describe(Container container, Map<String, String> clusterIds)
+            throws RuntimeFailure, Refused, InterruptedException {
+        // Further names, with a second slash, are those of links.
+        AttachedContainer.Builder described = AttachedContainer.newBuilder().setName(
+                Stream.of(container.getNames()).filter(name -> name.lastIndexOf('/') == 0).findFirst().orElse("/")
+                        .substring(1));
+        for (ContainerNetwork endpoint : endpoints(container)) {
+            String network = clusterIds.get(endpoint.getNetworkID());
+            if (network == null) {
+                described.setLocalGateway(described.getLocalGateway() || !Strings.isNullOrEmpty(endpoint.getGateway()));
+            } else if (!Strings.isNullOrEmpty(endpoint.getIpAddress())) {
+                described.addEndpoints(ContainerEndpoint.newBuilder().setNetworkId(network)
+                        .setAddress(endpoint.getIpAddress()).addAllAliases(aliases(container, endpoint)));
+            }
+        }
+        return described.build();
+    }
+
+    private static List<ContainerNetwork> endpoints(Container container) {
+        return Optional.ofNullable(container.getNetworkSettings()).map(ContainerNetworkSettings::getNetworks)
+                .map(byName -> List.copyOf(new TreeMap<>(byName).values())).orElse(List.of());
+    }
+
+    /** As the engine resolves them on its own node: with the container's host name and short id. */
+    private List<String> aliases(Container container, ContainerNetwork endpoint)
+            throws RuntimeFailure, Refused, InterruptedException {
+        List<String> known = aliasesByEndpoint.get(endpoint.getEndpointId());
+        if (known != null) {
+            return known;
+        }
+        InspectContainerResponse inspected;
+        try {
+            inspected = engine.call("inspect " + container.getId(), TIMEOUT,
+                    docker -> docker.inspectContainerCmd(container.getId()).exec());
+        } catch (Refused e) {
+            if (e.status() == NOT_FOUND) {
+                return List.of();
+            }
+            throw e;
+        }
+        Set<String> aliases = new TreeSet<>(List.of(container.getId().substring(0, SHORT_ID)));
+        Optional.ofNullable(inspected.getConfig().getHostName()).filter(name -> !name.isEmpty()).ifPresent(aliases::add);
+        inspected.getNetworkSettings().getNetworks().values().stream()
+                .filter(one -> Objects.equals(one.getNetworkID(), endpoint.getNetworkID()))
+                .forEach(one -> aliases.addAll(Objects.requireNonNullElse(one.getAliases(), List.of())));
+        aliasesByEndpoint.put(endpoint.getEndpointId(), List.copyOf(aliases));
+        return List.copyOf(aliases);
+    }
+
+    @Override
+    public void close() {
+        started.set(true);
+        reader.interrupt();
+        lister.interrupt();
+    }
+}

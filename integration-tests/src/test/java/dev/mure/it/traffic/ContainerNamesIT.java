@@ -1,0 +1,105 @@
+package dev.mure.it.traffic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.cluster.ThirdParty;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Names of services and of plain containers, used through the Docker sockets of a manager and of a worker. */
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
+@Tag("long")
+class ContainerNamesIT {
+
+    private static final EngineHosts HOSTS = new EngineHosts("m1", "w2");
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::runtime, HOSTS::network);
+
+    private final LocalCluster cluster = SHARED.get();
+    private final MureCli manager = at("m1");
+    private final MureCli worker = at("w2");
+
+    @BeforeAll
+    static void startAgents() {
+        SHARED.get().join("m1");
+        SHARED.get().join("w2");
+    }
+
+    private MureCli at(String node) {
+        return cluster.cli().with("DOCKER_HOST",
+                "unix://" + cluster.manager("m1").dataDir().resolveSibling(node).resolve("docker.sock"));
+    }
+
+    @Test
+    void containersResolveServicesAndAreResolvedFromOtherNodes(@TempDir Path directory) throws IOException {
+        // The default route of this container is in the project's own network.
+        String compose = ThirdParty.program("docker-compose") + " -p names -f "
+                + Files.writeString(directory.resolve("names.yml"), """
+                        services: {cache: {image: "redis:3.0.6", networks: [mixed, a]}}
+                        networks: {mixed: {external: true}, a: {name: a}}
+                        """);
+        manager.type("docker network create -d overlay --attachable mixed").succeeded();
+        manager.type("mure service create --name api --network mixed --constraint node.hostname==m1"
+                + " --update-monitor 1s redis:3.0.6").succeeded();
+        worker.type("docker run -d --name plain --network mixed --network-alias nickname redis:3.0.6").succeeded();
+        worker.type(compose + " up -d").succeeded();
+
+        assertThat(worker.type("docker run --rm --network mixed redis:3.0.6 /usr/bin/redis-cli -h api PING").succeeded())
+                .isEqualTo("PONG\n");
+        awaitPing(worker, "docker exec names-cache-1", "api", "PONG");
+        for (String name : List.of("plain", "nickname", "cache")) {
+            awaitPing(manager, "mure exec api", name, "PONG");
+        }
+        awaitPing(manager, "docker run --rm --network mixed redis:3.0.6", "nickname", "PONG");
+        assertThat(worker.type("docker inspect -f '{{len .HostConfig.Dns}}' plain").succeeded()).isEqualTo("0\n");
+
+        worker.type("docker rename plain renamed").succeeded();
+        awaitPing(manager, "mure exec api", "renamed", "PONG");
+        awaitPing(manager, "mure exec api", "plain", "Could not connect");
+
+        worker.type("docker rm -f renamed && " + compose + " down").succeeded();
+        manager.type("docker service rm api && docker network rm mixed").succeeded();
+    }
+
+    private static void awaitPing(MureCli node, String from, String host, String answer) {
+        await(host + " by " + from).atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(
+                () -> assertThat(node.type(from + " /usr/bin/redis-cli -h " + host + " PING 2>&1").out())
+                        .contains(answer));
+    }
+
+    @Test
+    void aStackWhoseTaskStopsSlowlyIsRemovedAndDeployedAgain(@TempDir Path directory) throws IOException {
+        // Redis ignores this signal.
+        String deploy = "docker stack deploy --detach=false slow -c "
+                + Files.writeString(directory.resolve("slow.yml"), """
+                        services:
+                          db:
+                            image: redis:3.0.6
+                            stop_signal: SIGHUP
+                            stop_grace_period: ${GRACE}
+                            deploy: {update_config: {monitor: 1s}}
+                        """);
+        manager.type("GRACE=25s " + deploy).succeeded();
+
+        manager.type("docker stack rm slow").succeeded();
+        assertThat(manager.type("docker network ls").succeeded()).doesNotContain("slow_default");
+        manager.type("GRACE=1s " + deploy).succeeded();
+
+        awaitPing(manager, "mure exec slow_db", "db.1", "PONG");
+        manager.type("docker stack rm slow").succeeded();
+    }
+}

@@ -1,0 +1,65 @@
+package dev.mure.manager.planning.traffic;
+
+import dev.mure.manager.planning.MeshNodes;
+import dev.mure.manager.planning.network.NetworkLayouts;
+import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.AddressRange;
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.ContainerEndpoint;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Network;
+import dev.mure.v1.Node;
+import dev.mure.v1.Route;
+import java.util.Optional;
+
+/** Tells agents the names of a node's plain containers, in one route per node, so that a change concerns that node only. */
+final class ContainerRoutes {
+
+    private static final String PREFIX = "node:";
+
+    private ContainerRoutes() {}
+
+    /** Returns the id of a node's route, which no service can have. */
+    static String id(String nodeId) {
+        return PREFIX + nodeId;
+    }
+
+    /** Empty if the id is a service's. */
+    static Optional<String> nodeOf(String routeId) {
+        return routeId.startsWith(PREFIX) ? Optional.of(routeId.substring(PREFIX.length())) : Optional.empty();
+    }
+
+    /** Empty if the node has no such containers, or is down. */
+    static Optional<Route> of(ClusterState state, String nodeId) {
+        return state.node(nodeId).filter(TaskStates::passesOn).filter(MeshNodes::takesPart)
+                .map(node -> node.getContainers().getContainersList().stream()
+                        .map(container -> withOwnEndpoints(state, node, container))
+                        .filter(container -> container.getEndpointsCount() > 0)
+                        .toList())
+                .filter(containers -> !containers.isEmpty())
+                .map(containers -> Route.newBuilder().setServiceId(id(nodeId))
+                        .setContainers(AttachedContainers.newBuilder().addAllContainers(containers)).build());
+    }
+
+    /** A node names only addresses of its own part of attachable networks. */
+    private static AttachedContainer withOwnEndpoints(ClusterState state, Node node, AttachedContainer container) {
+        return container.toBuilder().clearEndpoints()
+                .addAllEndpoints(container.getEndpointsList().stream()
+                        .filter(endpoint -> isOwn(state, node.getMeshNumber(), endpoint)).toList())
+                .build();
+    }
+
+    private static boolean isOwn(ClusterState state, int node, ContainerEndpoint endpoint) {
+        Optional<AddressRange> address = AddressRange.parse(endpoint.getAddress())
+                .filter(one -> one.address(0).equals(endpoint.getAddress()));
+        return TaskNetworks.find(state, endpoint.getNetworkId())
+                .map(NamedObject::getNetwork)
+                .filter(Network::getAttachable)
+                .flatMap(NetworkLayouts::parts)
+                .filter(parts -> node <= parts.nodes() && address.filter(parts.ofNode(node)::contains).isPresent())
+                .isPresent();
+    }
+}

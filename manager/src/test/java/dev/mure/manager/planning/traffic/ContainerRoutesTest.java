@@ -1,0 +1,53 @@
+package dev.mure.manager.planning.traffic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.Scenario;
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.ContainerEndpoint;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Network;
+import dev.mure.v1.SetNodeContainers;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ContainerRoutesTest {
+
+    private final Scenario cluster = Scenario.nodes(2).joinsNetworks("n1").joinsNetworks("n2")
+            .network("closed", "10.80.0.0/18")
+            .put(NamedObject.newBuilder().setId("open").setName("open")
+                    .setNetwork(Network.newBuilder().setSubnet("10.81.0.0/18").setAttachable(true)).build());
+
+    private void report(String network, String address) {
+        cluster.commit(Mutation.newBuilder().setSetNodeContainers(SetNodeContainers.newBuilder().setNodeId("n1")
+                .setContainers(AttachedContainers.newBuilder().addContainers(AttachedContainer.newBuilder()
+                        .setName("db")
+                        .addEndpoints(ContainerEndpoint.newBuilder().setNetworkId(network).setAddress(address))))));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "open,         10.81.0.130,    true",
+        // Another node's part, a virtual IP, and no single address.
+        "open,         10.81.1.2,      false",
+        "open,         10.81.0.2,      false",
+        "open,         10.81.0.128/26, false",
+        "open,         '',             false",
+        "id-of-closed, 10.80.0.130,    false",
+        "gone,         10.81.0.130,    false"})
+    void aNodeNamesOnlyItsOwnAddressesInAttachableNetworks(String network, String address, boolean named) {
+        report(network, address);
+
+        assertThat(ContainerRoutes.of(cluster.state(), "n1").isPresent()).isEqualTo(named);
+    }
+
+    @Test
+    void theContainersOfANodeThatIsDownHaveNoNames() {
+        report("open", "10.81.0.130");
+
+        assertThat(ContainerRoutes.of(cluster.nodeDown("n1").state(), "n1")).isEmpty();
+    }
+}

@@ -46,7 +46,7 @@ class DockerNetworksIT {
     @Test
     void networkHasOneIdAndOneDescriptionAndWorksAtOnce() {
         String id = manager.type("docker network create -d overlay --attachable --label team=a"
-                + " --subnet 10.77.0.0/16 --gateway 10.77.0.1 shop").succeeded().strip();
+                + " --subnet 10.123.0.0/16 --gateway 10.123.0.1 shop").succeeded().strip();
         for (MureCli docker : List.of(worker, manager)) {
             docker.type("docker run --rm --network shop redis:3.0.6 /usr/bin/redis-cli --version").succeeded();
         }

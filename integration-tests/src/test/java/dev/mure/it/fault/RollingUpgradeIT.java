@@ -36,8 +36,9 @@ class RollingUpgradeIT {
     private static final int UNSUPPORTED = 72;
 
     /** Of the field that stands for all that is new: no previous build knows it, and managers and agents have to. */
-    private static final int NEW_LEVEL = 7;
-    private static final String REFUSAL = "oom_score_adj: needs a newer version on m";
+    private static final int NEW_LEVEL = 10;
+    private static final String NEW_CONSTRAINT = "node.ip!=192.0.2.1";
+    private static final String REFUSAL = "node.ip: needs a newer version on m";
 
     static List<String> previousBuilds() throws IOException {
         return PreviousBuild.commits();
@@ -82,14 +83,14 @@ class RollingUpgradeIT {
     }
 
     private static CliResult createSomethingNew(MureCli mure) {
-        return mure.run("service", "create", "--detach", "--oom-score-adj", "100", "--name", "new",
+        return mure.run("service", "create", "--detach", "--constraint", NEW_CONSTRAINT, "--name", "new",
                 "redis:3.0.6");
     }
 
     /** As a program asks for it, which does not look whom it asks. */
     private static ServiceSpec somethingNew() {
         ServiceSpec.Builder spec = Specs.service("new", "redis:3.0.6", 1).toBuilder();
-        spec.getTaskBuilder().getContainerBuilder().setOomScoreAdj(100);
+        spec.getTaskBuilder().getPlacementBuilder().addConstraints(NEW_CONSTRAINT);
         return spec.build();
     }
 

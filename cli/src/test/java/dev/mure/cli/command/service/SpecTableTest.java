@@ -35,6 +35,7 @@ class SpecTableTest {
             Map.entry("task.resources.reservations.pids", "there is a limit only"),
             Map.entry("task.resources.limits.generic_resources", "they are reserved only"),
             Map.entry("task.force_update", "--force counts it up"),
+            Map.entry("task.placement.platforms", "Docker's clients fill them in; mure reads them from the image"),
             Map.entry("task.container.image", "an argument of create, --image of update"),
             Map.entry("task.container.args", "arguments of create, --args of update"),
             Map.entry("rollback.canary", ONLY_UPDATES),

@@ -142,6 +142,24 @@ class StoredFormatsTest {
                 object -> assertThat(UnknownFields.first("it", object)).isEmpty());
     }
 
+    @Test
+    void aBackupOfLevel10() throws Exception {
+        ClusterState saved = backup("level-10.mure");
+
+        assertThat(saved.featureLevel()).isEqualTo(10);
+        assertThat(saved.objectNamed(KindCase.NETWORK, "edge").orElseThrow().getNetwork().getLayout().getNodePrefix())
+                .isEqualTo(23);
+        assertThat(saved.objectNamed(KindCase.STACK, "shop").orElseThrow().getStack().getRollout().getSteps(0)
+                .getDeployed().getNamesReplicas()).isTrue();
+        assertThat(saved.serviceByName("api").orElseThrow().getEndpoint().getShutdownDelay().getSeconds())
+                .isEqualTo(45);
+        assertThat(saved.serviceByName("job").flatMap(saved::currentRevision).orElseThrow().getContinuesRun())
+                .isEqualTo(1);
+        assertThat(saved.serviceByName("sent").orElseThrow().getSentFieldsList()).isNotEmpty();
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+    }
+
     private ClusterState backup(String name) throws IOException {
         Path file = folder.resolveSibling(name);
         try (InputStream in = resource(name)) {

@@ -46,11 +46,11 @@ class ContainerNamesIT {
 
     @Test
     void containersResolveServicesAndAreResolvedFromOtherNodes(@TempDir Path directory) throws IOException {
-        // The default route of this container is in the project's own network.
+        // Compose creates the container in the first network by key; its default route is in the first one by name.
         String compose = ThirdParty.program("docker-compose") + " -p names -f "
                 + Files.writeString(directory.resolve("names.yml"), """
-                        services: {cache: {image: "redis:3.0.6", networks: [mixed, a]}}
-                        networks: {mixed: {external: true}, a: {name: a}}
+                        services: {cache: {image: "redis:3.0.6", networks: [mixed, own]}}
+                        networks: {mixed: {external: true}, own: {name: a}}
                         """);
         manager.type("docker network create -d overlay --attachable mixed").succeeded();
         manager.type("mure service create --name api --network mixed --constraint node.hostname==m1"

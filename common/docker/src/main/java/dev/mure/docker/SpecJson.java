@@ -8,6 +8,7 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import dev.mure.node.template.Json;
+import dev.mure.v1.IngressPort;
 import dev.mure.v1.SentField;
 import dev.mure.v1.ServiceSpec;
 import java.nio.ByteBuffer;
@@ -15,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -191,6 +193,28 @@ public final class SpecJson {
         }
         set(changed, List.of(TASK, NETWORKS), kept);
         return normalized(changed);
+    }
+
+    /**
+     * The ports with their names and in their order, and with the numbers that were chosen for them.
+     *
+     * @param stored the stored ingress ports, which are in the same order
+     */
+    public List<Object> publishedPorts(List<IngressPort> stored) {
+        List<Object> published = new ArrayList<>();
+        Iterator<IngressPort> numbered = stored.iterator();
+        if (at(json, List.of("EndpointSpec", "Ports")) instanceof JsonArray ports) {
+            for (JsonElement element : ports) {
+                JsonObject port = element.getAsJsonObject().deepCopy();
+                JsonElement mode = port.remove("PublishMode");
+                if (mode.getAsString().equals("ingress") && numbered.hasNext()) {
+                    port.addProperty("PublishedPort", numbered.next().getPublishedPort());
+                }
+                port.add("PublishMode", mode);
+                published.add(JsonValues.tree(port));
+            }
+        }
+        return published;
     }
 
     /** The spec as a tree for {@link Json}. */

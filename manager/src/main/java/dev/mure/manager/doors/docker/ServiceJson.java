@@ -14,6 +14,7 @@ import dev.mure.v1.ServiceView;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Renders a service as a swarm returns it. The view must have been read with {@code for_docker}. */
 final class ServiceJson {
@@ -26,7 +27,9 @@ final class ServiceJson {
         updateStatus(service).ifPresentOrElse(shown::setRollout, shown::clearRollout);
         Document document = ServiceDocument.of(shown.build(), networks);
         DockerServiceView docker = service.getDocker();
-        document.put("Spec", spec(docker.getCurrent(), slots, insertDefaults).tree());
+        SpecJson spec = spec(docker.getCurrent(), slots, insertDefaults);
+        Map<String, @Nullable Object> tree = spec.tree();
+        document.put("Spec", tree);
         if (docker.hasPrevious()) {
             document.put("PreviousSpec", spec(docker.getPrevious(), slots, false).tree());
         }
@@ -34,6 +37,9 @@ final class ServiceJson {
         if (endpoint.shown().size() == 1) {
             // A swarm fills it in only when it allocates a port or an address.
             endpoint.put("Spec", Map.of());
+        } else if (endpoint.shown().containsKey("Ports")) {
+            endpoint.put("Spec", tree.get("EndpointSpec"))
+                    .put("Ports", spec.publishedPorts(service.getSpec().getEndpoint().getPortsList()));
         }
         if (service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob()) {
             long run = service.getJobRun() == 0 ? service.getRevision() : service.getJobRun();

@@ -186,6 +186,18 @@ class DockerSpecsTest extends OpenDoor {
         assertThat(inspect().get("Spec")).isEqualTo(expected);
     }
 
+    /** Terraform reads the ports from the endpoint. */
+    @Test
+    void showsTheEndpointAsSentWithTheNumbersOfItsPorts() throws IOException {
+        post("/services/create", FULL);
+
+        JsonObject endpoint = inspect().getAsJsonObject("Endpoint");
+        assertThat(endpoint.get("Spec")).isEqualTo(json(FULL).get("EndpointSpec"));
+        assertThat(endpoint.get("Ports")).hasToString("""
+                [{"Protocol":"udp","TargetPort":53,"PublishedPort":5353,"PublishMode":"host"},\
+                {"Name":"http","Protocol":"tcp","TargetPort":80,"PublishedPort":30000,"PublishMode":"ingress"}]""");
+    }
+
     @Test
     void keepsTheAddressOfAPortWhoseNumberMureChose() throws IOException {
         post("/services/create", FULL);

@@ -1,0 +1,86 @@
+package dev.mure.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.it.cluster.ThirdParty;
+import dev.mure.it.docker.MachineImages;
+import dev.mure.it.traffic.EngineHosts;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.MureCli;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The unmodified OpenTofu and Ansible find their work done when they run again. */
+@Tag("long")
+class ProvisioningToolsIT {
+
+    private static final EngineHosts HOSTS = new EngineHosts("m1");
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::runtime, HOSTS::network);
+
+    @TempDir
+    Path directory;
+
+    @BeforeAll
+    static void startAgent() {
+        MachineImages.makeBusybox(HOSTS.engine("m1").api());
+        HOSTS.shareMounts("m1");
+        SHARED.get().join("m1");
+    }
+
+    @Test
+    void openTofuPlansNothingAfterAnApply() throws IOException {
+        String tofu = ThirdParty.program("tofu") + " -chdir=" + directory;
+        // With only this method of installation, no registry is contacted.
+        Path settings = Files.writeString(directory.resolve("tofurc"), """
+                provider_installation {
+                  filesystem_mirror { path = "%s" }
+                }
+                """.formatted(ThirdParty.file("plugins")));
+        MureCli shell = shell().with("TF_CLI_CONFIG_FILE", settings.toString()).with("CHECKPOINT_DISABLE", "1")
+                .with("TF_CLI_ARGS", "-no-color");
+        copy("main.tf");
+        shell.type(tofu + " init").succeeded();
+
+        for (String release : new String[] {"1", "2"}) {
+            MureCli releasing = shell.with("TF_VAR_release", release);
+            releasing.type(tofu + " apply -auto-approve").succeeded();
+            assertThat(releasing.type(tofu + " plan -detailed-exitcode").succeeded()).contains("No changes.");
+        }
+
+        assertThat(shell.type(tofu + " destroy -auto-approve").succeeded()).contains("5 destroyed");
+    }
+
+    @Test
+    void ansibleChangesNothingOnItsSecondRun() throws IOException {
+        String play = ThirdParty.program("ansible-playbook") + " --diff -i localhost, -e ansible_python_interpreter="
+                + ThirdParty.program("python") + " " + copy("playbook.yml");
+        MureCli shell = shell().with("ANSIBLE_HOME", directory.toString())
+                .with("ANSIBLE_REMOTE_TEMP", directory.toString()).with("LC_ALL", "C.UTF-8");
+
+        assertThat(shell.type(play).succeeded()).contains("ok=5 ", "changed=5 ");
+        assertThat(shell.type(play).succeeded()).contains("ok=5 ", "changed=0 ");
+    }
+
+    private static MureCli shell() {
+        return SHARED.get().cli()
+                .with("DOCKER_HOST", "unix://" + SHARED.get().manager("m1").dataDir().resolve("docker.sock"));
+    }
+
+    private Path copy(String name) throws IOException {
+        Path file = directory.resolve(name);
+        try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("tools/" + name))) {
+            Files.copy(in, file);
+        }
+        return file;
+    }
+}

@@ -30,7 +30,8 @@ class ImportTest extends TestWithManager {
     private static final String DB =
             """
             {"ID": "db", "Version": {"Index": 7}, "Spec": {"Name": "db", "Mode": {"Replicated": {"Replicas": 1}},
-             "TaskTemplate": {"ContainerSpec": {"Image": "redis:7", "Mounts": [{"Type": "volume", "Source": "data"}]}}}}""";
+             "TaskTemplate": {"ContainerSpec": {"Image": "redis:7",
+               "Mounts": [{"Type": "volume", "Source": "data", "Target": "/data"}]}}}}""";
     private static final String RUNNING =
             """
             [{"ServiceID": "db", "Slot": 1, "NodeID": "s1", "DesiredState": "running", "Status": {"State": "running"}}]""";

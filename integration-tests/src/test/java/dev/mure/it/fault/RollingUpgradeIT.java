@@ -37,8 +37,7 @@ class RollingUpgradeIT {
 
     /** Of the field that stands for all that is new: no previous build knows it, and managers and agents have to. */
     private static final int NEW_LEVEL = 10;
-    private static final String NEW_CONSTRAINT = "node.ip!=192.0.2.1";
-    private static final String REFUSAL = "node.ip: needs a newer version on m";
+    private static final String REFUSAL = "target=bridge: needs a newer version on m";
 
     static List<String> previousBuilds() throws IOException {
         return PreviousBuild.commits();
@@ -83,14 +82,14 @@ class RollingUpgradeIT {
     }
 
     private static CliResult createSomethingNew(MureCli mure) {
-        return mure.run("service", "create", "--detach", "--constraint", NEW_CONSTRAINT, "--name", "new",
+        return mure.run("service", "create", "--detach", "--network", "bridge", "--name", "new",
                 "redis:3.0.6");
     }
 
     /** As a program asks for it, which does not look whom it asks. */
     private static ServiceSpec somethingNew() {
         ServiceSpec.Builder spec = Specs.service("new", "redis:3.0.6", 1).toBuilder();
-        spec.getTaskBuilder().getPlacementBuilder().addConstraints(NEW_CONSTRAINT);
+        spec.getTaskBuilder().addNetworksBuilder().setTarget("bridge");
         return spec.build();
     }
 

@@ -33,6 +33,8 @@ import java.util.stream.Stream;
 /** {@code docker service}. */
 final class Services {
 
+    private static final int PLATFORMS_LEVEL = 10;
+
     private final Requests requests;
 
     Services(Requests requests) {
@@ -113,7 +115,7 @@ final class Services {
 
     private DockerAnswer create(DockerRequest request) throws DockerFault, InvalidFieldException {
         SpecReader.Read read = SpecReader.service(request.fields().json());
-        ServiceSpec.Builder spec = read.spec().toBuilder();
+        ServiceSpec.Builder spec = knownToAllManagers(request, read.spec()).toBuilder();
         if (spec.getName().isEmpty()) {
             spec.setName(RandomName.make(requests.random()));
         }
@@ -132,6 +134,18 @@ final class Services {
         return DockerAnswer.json(201, new Document()
                 .put("ID", created.getId())
                 .put("Warnings", warnings(read, missing, created.getWarningsList())));
+    }
+
+    /** Docker's client adds the image's platforms by itself, and an older leader would refuse the spec for them. */
+    private static ServiceSpec knownToAllManagers(DockerRequest request, ServiceSpec spec) throws DockerFault {
+        if (spec.getTask().getPlacement().getPlatformsCount() == 0 || Nodes.all(request).stream()
+                .map(NodeView::getNode)
+                .noneMatch(node -> node.hasManager() && node.getManager().getFeatureLevel() < PLATFORMS_LEVEL)) {
+            return spec;
+        }
+        ServiceSpec.Builder older = spec.toBuilder();
+        older.getTaskBuilder().getPlacementBuilder().clearPlatforms();
+        return older.build();
     }
 
     private static DefaultNetwork missingNetwork(DockerRequest request, ServiceSpec spec) throws DockerFault {
@@ -168,7 +182,7 @@ final class Services {
                 missing.without(read.spec()));
         TaggedImage image = TaggedImage.inPlaceOf(stored.getTask().getContainer().getImage(),
                 spec.getTask().getContainer().getImage());
-        ServiceSpec.Builder named = spec.toBuilder();
+        ServiceSpec.Builder named = knownToAllManagers(request, spec).toBuilder();
         named.getTaskBuilder().getContainerBuilder().setImage(image.name());
         UpdateServiceRequest.Builder update = UpdateServiceRequest.newBuilder()
                 .setRequest(requests.id())

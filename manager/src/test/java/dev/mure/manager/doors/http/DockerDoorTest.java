@@ -9,6 +9,7 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.ImageFound;
+import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
@@ -16,6 +17,7 @@ import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.Revision;
+import dev.mure.v1.SetManagerRole;
 import dev.mure.v1.SetNodeState;
 import dev.mure.v1.Task;
 import java.io.IOException;
@@ -42,6 +44,22 @@ class DockerDoorTest extends OpenDoor {
               "Placement":{"Platforms":[{"Architecture":"amd64","OS":"linux"}]},"ForceUpdate":0,"Runtime":"container"},
              "Mode":{"replicated":{"Replicas":2}},"UpdateConfig":{"Parallelism":1,"Order":"","Delay":10000000000},
              "EndpointSpec":{"Ports":[{"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,"PublishMode":"ingress"}]}}""";
+
+    @ParameterizedTest
+    @CsvSource({"9, 0", "10, 1"})
+    void storesPlatformsOnlyWhenEveryManagerKnowsThem(int level, int stored) throws IOException {
+        manager.state.apply(
+                Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("m2").setName("m2")).build(),
+                Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m2")
+                        .setRole(ManagerRole.newBuilder().setRaftPeerId("m2-1").setFeatureLevel(level))).build());
+
+        RawHttp.Whole created = send("POST", "/services/create",
+                "{\"Name\":\"web\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"web:1\"},"
+                        + "\"Placement\":{\"Platforms\":[{\"Architecture\":\"amd64\",\"OS\":\"linux\"}]}}}");
+
+        assertThat(created.status()).as(created.text()).isEqualTo(201);
+        assertThat(revision().getTask().getPlacement().getPlatformsList()).hasSize(stored);
+    }
 
     @Test
     void saysWhatItSpeaks() throws IOException {

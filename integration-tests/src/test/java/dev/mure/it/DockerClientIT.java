@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.ThirdParty;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.LocalCluster;
@@ -84,6 +85,24 @@ class DockerClientIT {
         assertThat(update.join().exitCode()).isEqualTo(1);
         assertThat(update.join().err()).contains("mure.sock");
         left.awaitRunning(2, 2);
+    }
+
+    @Test
+    @Tag("long")
+    void theNewestClientDeploysUpdatesAndRemovesAStack() {
+        String newest = ThirdParty.program("docker") + " ";
+        MureCli docker = docker();
+
+        docker.piping("services: {web: {image: 'steered:1', deploy: {update_config: {monitor: 1s}}}}")
+                .type(newest + "stack deploy --detach=false -c - newest").succeeded();
+        assertThat(docker.type(newest + "service update --image steered:2 newest_web").succeeded())
+                .contains("converged");
+
+        assertThat(docker.type(newest + "service inspect newest_web"
+                + " --format '{{.PreviousSpec.TaskTemplate.ContainerSpec.Image}}'").succeeded().strip())
+                .isEqualTo("steered:1");
+        docker.type(newest + "stack rm --detach=false newest").succeeded();
+        assertThat(docker.type(newest + "service ls").succeeded()).doesNotContain("newest");
     }
 
     @Test

@@ -21,11 +21,13 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -111,11 +113,23 @@ final class BlockingChannel implements AutoCloseable {
     void transferTo(BlockingChannel other) throws IOException {
         for (Object next = take(); next != Marker.END_OF_INPUT; next = take()) {
             if (next instanceof byte[] bytes) {
-                // Writing from the encoder's own context bypasses the encoder.
-                other.await(other.channel.pipeline().firstContext().writeAndFlush(Unpooled.wrappedBuffer(bytes)));
+                other.writeRaw(bytes);
             }
         }
-        other.await(other.channel.shutdownOutput());
+        try {
+            other.await(other.channel.shutdownOutput());
+        } catch (RejectedExecutionException e) {
+            throw shutDown(e);
+        }
+    }
+
+    /** Writing from the encoder's own context bypasses the encoder. A closed channel has no handlers left. */
+    private void writeRaw(byte[] bytes) throws IOException {
+        ChannelHandlerContext encoder = channel.pipeline().firstContext();
+        if (encoder == null) {
+            throw new ClosedChannelException();
+        }
+        await(encoder.writeAndFlush(Unpooled.wrappedBuffer(bytes)));
     }
 
     void write(HttpObject message) throws IOException {
@@ -137,11 +151,7 @@ final class BlockingChannel implements AutoCloseable {
 
     private Object take() throws IOException {
         if (inbound.isEmpty()) {
-            channel.eventLoop().execute(() -> {
-                if (!inputEnded) {
-                    channel.read();
-                }
-            });
+            requestRead();
         }
         Object next;
         try {
@@ -159,6 +169,22 @@ final class BlockingChannel implements AutoCloseable {
             inbound.add(next);
         }
         return next;
+    }
+
+    private void requestRead() throws IOException {
+        try {
+            channel.eventLoop().execute(() -> {
+                if (!inputEnded) {
+                    channel.read();
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            throw shutDown(e);
+        }
+    }
+
+    private static IOException shutDown(RejectedExecutionException cause) {
+        return new IOException("the proxy has shut down", cause);
     }
 
     /** Converts an interrupt, by which a disconnected client cancels its request, and keeps the thread's flag set. */

@@ -181,7 +181,9 @@ class DockerTranscriptIT {
         if (!recorded.is("version|info")) {
             return recorded;
         }
-        String own = type(at(HOSTS.engine("m1").socket()), recorded.command()).output();
+        // In a swarm the engine's name is the node's host name too.
+        String own = type(at(HOSTS.engine("m1").socket()), recorded.command()).output()
+                .replaceFirst("(?m)^ Name: .*", " Name: m1");
         Matcher swarm = SWARM_IN_INFO.matcher(recorded.output());
         return recorded.with(swarm.find() ? SWARM_IN_INFO.matcher(own).replaceFirst(swarm.group()) : own);
     }

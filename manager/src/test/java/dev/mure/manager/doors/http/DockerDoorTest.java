@@ -62,6 +62,12 @@ class DockerDoorTest extends OpenDoor {
     }
 
     @Test
+    void aNodeHasAListOfPluginsAsPortainerNeedsIt() throws IOException {
+        assertThat(get("/nodes/m1").getAsJsonObject().getAsJsonObject("Description").getAsJsonObject("Engine")
+                .get("Plugins").toString()).isEqualTo("[]");
+    }
+
+    @Test
     void saysWhatItSpeaks() throws IOException {
         RawHttp.Whole ping = send("GET", "/_ping", "");
         assertThat(ping.text()).isEqualTo("OK");

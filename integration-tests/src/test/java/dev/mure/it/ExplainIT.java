@@ -65,7 +65,8 @@ class ExplainIT {
                 .untilAsserted(() -> assertThat(mure.run("explain", "--format", "{{.Cause}}").succeeded().lines())
                         .contains("image-missing", "program-ended", "no-cpus", "constraint-not-met", "command-missing",
                                 "port-taken"));
-        assertThat(mure.run("explain", "nothing").err()).isEqualTo("mure: no such service, stack, node or task: nothing\n");
+        assertThat(mure.run("explain", "nothing").err())
+                .isEqualTo("mure: no such service, stack, node or task: nothing\n");
     }
 
     @Test

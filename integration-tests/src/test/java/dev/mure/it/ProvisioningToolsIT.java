@@ -51,7 +51,7 @@ class ProvisioningToolsIT {
         copy("main.tf");
         shell.type(tofu + " init").succeeded();
 
-        for (String release : new String[] {"1", "2"}) {
+        for (String release : new String[]{"1", "2"}) {
             MureCli releasing = shell.with("TF_VAR_release", release);
             releasing.type(tofu + " apply -auto-approve").succeeded();
             assertThat(releasing.type(tofu + " plan -detailed-exitcode").succeeded()).contains("No changes.");

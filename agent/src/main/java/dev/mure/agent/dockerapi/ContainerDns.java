@@ -76,7 +76,8 @@ final class ContainerDns {
 
     private static List<String> networks(JsonObject container) {
         return Stream.concat(Stream.of(JsonFields.string(JsonFields.object(container, "HostConfig"), "NetworkMode")),
-                JsonFields.object(JsonFields.object(container, "NetworkingConfig"), "EndpointsConfig").keySet().stream())
+                JsonFields.object(JsonFields.object(container, "NetworkingConfig"), "EndpointsConfig").keySet()
+                        .stream())
                 .filter(NetworkResolver::isUserDefined)
                 .toList();
     }

@@ -45,7 +45,8 @@ class ContainerDnsTest {
 
     @Test
     void inspectingShowsWhatTheClientSent() {
-        JsonObject container = json("{HostConfig: {NetworkMode: shop, Dns: [], DnsOptions: [], Memory: 9007199254740993}}");
+        JsonObject container =
+                json("{HostConfig: {NetworkMode: shop, Dns: [], DnsOptions: [], Memory: 9007199254740993}}");
         String sent = container.toString();
         ContainerDns.add(container, ENGINE, List::of);
         String own = json("{HostConfig: {Dns: ['192.0.2.9'], DnsOptions: ['attempts:2']}}").toString();

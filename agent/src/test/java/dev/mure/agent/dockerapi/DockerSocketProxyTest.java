@@ -193,7 +193,8 @@ class DockerSocketProxyTest {
     @Test
     void describesAWorker() throws IOException {
         node.engine.on("GET /info", 200, "{'Name':'h','Swarm':{}}");
-        assertThat(node.call("GET /info")).startsWith("HTTP/1.1 200 ").contains("'Name':'node-1'", "'NodeAddr':'10.0.0.2'",
+        assertThat(node.call("GET /info")).startsWith("HTTP/1.1 200 ").contains("'Name':'node-1'",
+                "'NodeAddr':'10.0.0.2'",
                 "'LocalNodeState':'active','ControlAvailable':false,'Error':''", "'Addr':'10.0.0.1:7370'");
     }
 
@@ -222,7 +223,7 @@ class DockerSocketProxyTest {
         node.engine.on("GET /info", 200, "{}").on("GET /events", 200, "");
         node.manager().on("*", 503, "{'message':'no leader'}");
         assertThat(node.call("GET /info")).contains("'ControlAvailable':true,'Error':'no leader'");
-        for (String request : new String[] {"GET /networks", "GET /networks/shop", "GET /events", "GET /nodes"}) {
+        for (String request : new String[]{"GET /networks", "GET /networks/shop", "GET /events", "GET /nodes"}) {
             assertThat(node.call(request)).as(request).startsWith("HTTP/1.1 503 ").contains("'no leader'");
         }
     }
@@ -232,7 +233,7 @@ class DockerSocketProxyTest {
         node.engine.on("GET /version", 200, "{}").on("GET /containers/json", 200, "[]").echo("POST /containers/create")
                 .on("GET /networks/bridge", 200, "{'Name':'bridge'}").on("GET /events", 200, "{}\n");
         node.manager().on("*", StubBackend.Call::hang);
-        for (String request : new String[] {"GET /version", "GET /containers/json", "POST /containers/create",
+        for (String request : new String[]{"GET /version", "GET /containers/json", "POST /containers/create",
             "GET /networks/bridge", "GET /networks" + filters("{'driver':['bridge']}"),
             "GET /events" + filters("{'type':{'container':true}}")}) {
             assertThat(node.call(request)).as(request).startsWith("HTTP/1.1 20");
@@ -247,7 +248,7 @@ class DockerSocketProxyTest {
             hanging.manager().on("*", StubBackend.Call::hang);
             assertThat(hanging.call("GET /_ping")).startsWith("HTTP/1.1 200 ").contains("Swarm: active/manager");
             assertThat(hanging.call("GET /info")).contains("'ControlAvailable':true", "did not respond within 50ms");
-            for (String request : new String[] {"GET /networks", "GET /networks/a", "DELETE /networks/a", "GET /events",
+            for (String request : new String[]{"GET /networks", "GET /networks/a", "DELETE /networks/a", "GET /events",
                 "GET /services", "POST /services/create"}) {
                 assertThat(hanging.call(request)).as(request).startsWith("HTTP/1.1 503 ").contains("did not respond");
             }

@@ -157,13 +157,16 @@ public final class ComposeProject {
             return message;
         }
         boolean port = about.group("port") != null;
-        Place place = places.computeIfAbsent(stack, _ -> new ProblemPlaces(new Namespace(stack, document, new Warnings())))
-                .of(new SpecProblem.Location(SpecProblem.Kind.SERVICE, about.group("name"), port ? "endpoint.ports" : "",
-                        Objects.requireNonNullElse(about.group("number"), "")));
+        Place place =
+                places.computeIfAbsent(stack, _ -> new ProblemPlaces(new Namespace(stack, document, new Warnings())))
+                        .of(new SpecProblem.Location(SpecProblem.Kind.SERVICE, about.group("name"),
+                                port ? "endpoint.ports" : "",
+                                Objects.requireNonNullElse(about.group("number"), "")));
         if (place.equals(Place.NONE)) {
             return message;
         }
-        return Wording.oneLine(port ? place.says(message.substring(about.end())) : place.fileAndLine() + ": " + message);
+        return Wording
+                .oneLine(port ? place.says(message.substring(about.end())) : place.fileAndLine() + ": " + message);
     }
 
     private List<Value> documents(String file, Input input, Source shell) {

@@ -96,7 +96,8 @@ final class Loader {
         Value written = neighbours.get(name);
         Map<String, Value> keys = new LinkedHashMap<>();
         errors.attempt(written::entries).orElse(Map.of()).forEach((key, value) -> errors.run(() -> keys
-                .putAll(ServiceKeys.FORM.read(interpolated(written.as(Map.of(key, value)), source), source).entries())));
+                .putAll(ServiceKeys.FORM.read(interpolated(written.as(Map.of(key, value)), source), source)
+                        .entries())));
         Value service = written.as(keys);
         return service.has("extends")
                 ? errors.attempt(() -> extended(name, service, neighbours, source)).orElse(service.without("extends"))

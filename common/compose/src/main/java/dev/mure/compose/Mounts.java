@@ -79,7 +79,8 @@ final class Mounts {
                         mount.with("bind", mount.get("bind").with("propagation", option));
                 case "cached", "delegated", "consistent" -> mount;
                 case "exec", "noexec", "nosuid", "nodev", "noatime" -> {
-                    warnings.add(text.place(), "the option " + option + " has no effect" + Isolation.mountOption(option));
+                    warnings.add(text.place(),
+                            "the option " + option + " has no effect" + Isolation.mountOption(option));
                     yield mount;
                 }
                 default -> throw text.invalid("ro, rw, nocopy or a propagation such as rslave after the second colon");

@@ -174,7 +174,8 @@ record Value(Place place, Content content, Merging merging) {
     /** Fails with the errors of all items. */
     Value mapItems(UnaryOperator<Value> change) {
         Errors errors = new Errors();
-        List<Value> items = items().stream().flatMap(item -> errors.attempt(() -> change.apply(item)).stream()).toList();
+        List<Value> items =
+                items().stream().flatMap(item -> errors.attempt(() -> change.apply(item)).stream()).toList();
         errors.throwIfAny();
         return as(items);
     }

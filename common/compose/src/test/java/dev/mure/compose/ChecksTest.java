@@ -117,7 +117,8 @@ class ChecksTest {
                 networks:
                   a: {ipam: {config: [subnet: 10.8.0.0/16]}}
                   b: {ipam: {config: [subnet: 10.8.0.0/18]}}
-                """)).singleElement().asString().startsWith("standard input:7: networks.b.ipam.config: 10.8.0.0/18 over");
+                """)).singleElement().asString()
+                .startsWith("standard input:7: networks.b.ipam.config: 10.8.0.0/18 over");
     }
 
     @Test

@@ -108,7 +108,8 @@ public final class SpecJson {
     public SpecJson with(List<SentField> fields, String imageDigest) {
         SpecJson sent = with(fields);
         JsonElement image = at(json, IMAGE);
-        if (image == null || fields.stream().anyMatch(field -> isImage(field) && field.getStoredHash() == hash(image))) {
+        if (image == null
+                || fields.stream().anyMatch(field -> isImage(field) && field.getStoredHash() == hash(image))) {
             return sent;
         }
         JsonObject pinned = sent.json.deepCopy();

@@ -87,10 +87,12 @@ final class MountValidation {
                 + (source.startsWith("/") ? check.term(", or type=bind for a folder of the node", "") : ""));
         Checker about = about(mount, check);
         String subpath = check.term("volume-subpath", "volume.subpath");
-        about.require(named || !mount.getReadOnly(), "a volume without a source is always empty: it can't be read-only");
+        about.require(named || !mount.getReadOnly(),
+                "a volume without a source is always empty: it can't be read-only");
         about.require(named || options.getSubpath().isEmpty(), subpath + " needs a source");
-        about.require(!options.getSubpath().startsWith("/") && !parts(options.getSubpath()).contains(".."), subpath + ' '
-                + quoted(options.getSubpath()) + " must be a path within the volume, without a / at its begin");
+        about.require(!options.getSubpath().startsWith("/") && !parts(options.getSubpath()).contains(".."),
+                subpath + ' '
+                        + quoted(options.getSubpath()) + " must be a path within the volume, without a / at its begin");
         check.named("volume-label").labels(options.getLabelsList());
         check.named("volume-opt").labels(options.getDriverConfig().getOptionsList());
         check.named("volume-driver").texts(List.of(options.getDriverConfig().getName()));

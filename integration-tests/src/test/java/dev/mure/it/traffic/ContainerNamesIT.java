@@ -58,7 +58,8 @@ class ContainerNamesIT {
         worker.type("docker run -d --name plain --network mixed --network-alias nickname redis:3.0.6").succeeded();
         worker.type(compose + " up -d").succeeded();
 
-        assertThat(worker.type("docker run --rm --network mixed redis:3.0.6 /usr/bin/redis-cli -h api PING").succeeded())
+        assertThat(
+                worker.type("docker run --rm --network mixed redis:3.0.6 /usr/bin/redis-cli -h api PING").succeeded())
                 .isEqualTo("PONG\n");
         awaitPing(worker, "docker exec names-cache-1", "api", "PONG");
         for (String name : List.of("plain", "nickname", "cache")) {

@@ -89,8 +89,10 @@ class DockerNetworksIT {
         manager.type("docker service create -d --replicas 0 --name a --network bridge redis:3.0.6").succeeded();
         manager.type("docker service create -d --replicas 0 --name b"
                 + " --network $(docker network ls -q --no-trunc -f name=host) redis:3.0.6").succeeded();
-        assertThat(manager.type("docker service inspect -f '{{range .Spec.TaskTemplate.Networks}}{{.Target}}{{end}}' a b")
-                .succeeded()).isEqualTo("bridge\nhost\n");
+        assertThat(
+                manager.type("docker service inspect -f '{{range .Spec.TaskTemplate.Networks}}{{.Target}}{{end}}' a b")
+                        .succeeded())
+                .isEqualTo("bridge\nhost\n");
         manager.type("docker service rm a b").succeeded();
     }
 

@@ -24,7 +24,8 @@ public final class NewTask {
     /** A held-back task that stands in for one that never started: the restart delay goes on, and so does the row of restarts. */
     public static Task.Builder inPlaceOf(IdSource ids, Task task, long revision) {
         Task.Builder next = in(ids, new SlotId(task.getServiceId(), task.getSlot()), revision,
-                TaskState.TASK_STATE_READY).setPredecessorId(task.getPredecessorId()).setOnlyNodeId(task.getOnlyNodeId());
+                TaskState.TASK_STATE_READY).setPredecessorId(task.getPredecessorId())
+                .setOnlyNodeId(task.getOnlyNodeId());
         return task.hasRestart() ? next.setRestart(task.getRestart()) : next;
     }
 

@@ -86,7 +86,8 @@ final class JobRuns {
     }
 
     private static String place(Task task) {
-        return task.getServiceId() + (task.getOnlyNodeId().isEmpty() ? "." + task.getSlot() : "@" + task.getOnlyNodeId());
+        return task.getServiceId()
+                + (task.getOnlyNodeId().isEmpty() ? "." + task.getSlot() : "@" + task.getOnlyNodeId());
     }
 
     /** To be called when a process of the task starts. */

@@ -64,7 +64,9 @@ final class Jobs {
         CurrentSpec current = new CurrentSpec(after, service);
         assertThat(after.tasksOfSlot(service.getId(), task.getSlot()))
                 .as("starts " + Describe.task(task) + " though the slot has done its work")
-                .noneMatch(other -> (current.inRun(task) ? current.inRun(other) : other.getRevision() == task.getRevision())
+                .noneMatch(other -> (current.inRun(task)
+                        ? current.inRun(other)
+                        : other.getRevision() == task.getRevision())
                         && TaskFate.accomplished(after, other));
         long atWork = Slot.existingOf(after, service.getId())
                 .stream()

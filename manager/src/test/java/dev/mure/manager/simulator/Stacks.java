@@ -70,7 +70,8 @@ final class Stacks {
         String database = random.nextInt(3) == 0 ? RENAMED : SERVICES.getFirst();
         for (int i = 0; i < SERVICES.size(); i++) {
             if (i == 0 || random.nextInt(4) > 0) {
-                StackService.Builder service = stack.addServicesBuilder().setSpec(spec(i == 0 ? database : SERVICES.get(i)));
+                StackService.Builder service =
+                        stack.addServicesBuilder().setSpec(spec(i == 0 ? database : SERVICES.get(i)));
                 if (i == 0 && withData) {
                     service.getSpecBuilder().getTaskBuilder().getContainerBuilder().addMountsBuilder()
                             .setType(Mount.Type.VOLUME).setSource("shop_data").setTarget("/data");

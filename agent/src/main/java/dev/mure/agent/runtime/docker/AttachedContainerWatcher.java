@@ -132,7 +132,8 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     private AttachedContainers list() throws RuntimeFailure, Refused, InterruptedException {
         Map<String, String> clusterIds = engine.call("list networks", TIMEOUT,
                 docker -> docker.listNetworksCmd().withFilter("label", List.of(networkLabel)).exec()).stream()
-                .collect(Collectors.toMap(Network::getId, network -> network.getLabels().getOrDefault(networkLabel, "")));
+                .collect(Collectors.toMap(Network::getId,
+                        network -> network.getLabels().getOrDefault(networkLabel, "")));
         List<Container> running = clusterIds.isEmpty()
                 ? List.of()
                 : engine.call("list containers", TIMEOUT,
@@ -190,7 +191,8 @@ public final class AttachedContainerWatcher implements AutoCloseable {
             throw e;
         }
         Set<String> aliases = new TreeSet<>(List.of(container.getId().substring(0, SHORT_ID)));
-        Optional.ofNullable(inspected.getConfig().getHostName()).filter(name -> !name.isEmpty()).ifPresent(aliases::add);
+        Optional.ofNullable(inspected.getConfig().getHostName()).filter(name -> !name.isEmpty())
+                .ifPresent(aliases::add);
         inspected.getNetworkSettings().getNetworks().values().stream()
                 .filter(one -> Objects.equals(one.getNetworkID(), endpoint.getNetworkID()))
                 .forEach(one -> aliases.addAll(Objects.requireNonNullElse(one.getAliases(), List.of())));

@@ -65,7 +65,8 @@ class FirstListeningTest {
                 """.formatted(STARTED), InspectContainerResponse.class);
 
         assertThat(isAwaited(published, STARTED)).isFalse();
-        assertThat(new FirstListening(proc, _ -> new ExposedPort[] {ExposedPort.tcp(9001)}).isAwaited(published, STARTED))
+        assertThat(
+                new FirstListening(proc, _ -> new ExposedPort[]{ExposedPort.tcp(9001)}).isAwaited(published, STARTED))
                 .as("the image exposes it too").isTrue();
     }
 

@@ -15,7 +15,8 @@ final class StackRollback implements Command {
         return FollowedStack.declare(FlagSpecs.command("[OPTIONS] STACK",
                 "Take the last deployment of a stack back: all of its services, at once.", "",
                 "New services are removed, removed ones come back. Named volumes stay, and so does what jobs did."
-                        + " A running job is waited for.")).build();
+                        + " A running job is waited for."))
+                .build();
     }
 
     @Override

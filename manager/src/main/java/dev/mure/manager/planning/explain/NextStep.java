@@ -115,8 +115,9 @@ final class NextStep {
             case Cause.GivenUp(Task task) -> new Step("when the reason is mended, have it started again",
                     "mure service update --force " + serviceName(task))
                     .by(Action.Kind.RESTART, task.getServiceId(), serviceName(task));
-            case Cause.Slow(Task task) -> new Step("wait; the agent's log on " + nodeName(state, task) + " says what it does",
-                    "journalctl -u mure-agent");
+            case Cause.Slow(Task task) ->
+                    new Step("wait; the agent's log on " + nodeName(state, task) + " says what it does",
+                            "journalctl -u mure-agent");
             case Cause.Stopped stopped -> goOn(stopped);
             case Cause.Deployment deployment -> DeploymentCauses.nextStep(deployment);
             case Cause.ClosedPort(Service service, ClosedPorts.Closed closed) -> ports.forClosed(service, closed);

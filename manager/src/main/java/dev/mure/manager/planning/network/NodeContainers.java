@@ -17,7 +17,8 @@ public final class NodeContainers {
         return state.node(nodeId)
                 .filter(node -> !node.getContainers().equals(containers))
                 .map(_ -> Mutation.newBuilder()
-                        .setSetNodeContainers(SetNodeContainers.newBuilder().setNodeId(nodeId).setContainers(containers))
+                        .setSetNodeContainers(
+                                SetNodeContainers.newBuilder().setNodeId(nodeId).setContainers(containers))
                         .build())
                 .filter(mutation -> NewFields.in(mutation).level() <= state.featureLevel());
     }

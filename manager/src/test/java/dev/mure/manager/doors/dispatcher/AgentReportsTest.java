@@ -111,7 +111,8 @@ class AgentReportsTest extends AgentSessions {
                 AttachedContainers.newBuilder().addContainers(AttachedContainer.newBuilder().setName("db")).build();
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
             agent.welcomed();
-            agent.send(AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setContainers(containers)).build());
+            agent.send(
+                    AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setContainers(containers)).build());
             agent.report(1, "nobodys", TaskState.TASK_STATE_RUNNING);
             assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
             assertThat(state.current().node("n1").orElseThrow().hasContainers()).isFalse();

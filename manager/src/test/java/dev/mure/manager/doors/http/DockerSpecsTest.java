@@ -99,7 +99,8 @@ class DockerSpecsTest extends OpenDoor {
     @Test
     void insertsDefaultsOnlyOnRequest() throws IOException {
         post("/services/create", MINIMAL);
-        String policy = """
+        String policy =
+                """
                 {"Parallelism":1,"FailureAction":"pause","Monitor":5000000000,"MaxFailureRatio":0,"Order":"stop-first"}""";
         try (RawHttp client = new RawHttp(unix())) {
             assertThat(json(client.get("/services/web?insertDefaults=true").text()).get("Spec")).isEqualTo(json("""

@@ -205,7 +205,8 @@ class PlantedProblemsTest {
                     spec.getContainerBuilder().setImage("r.example:5000/web:1");
                     return spec;
                 }).scale(1), 3, TaskStatus.newBuilder().setState(TaskState.TASK_STATE_REJECTED)
-                        .setError("Get \"https://r.example:5000/v2/\": http: server gave HTTP response to HTTPS client")),
+                        .setError(
+                                "Get \"https://r.example:5000/v2/\": http: server gave HTTP response to HTTPS client")),
                         Trouble.REGISTRY_WITHOUT_TLS, "web.1", "to HTTPS client; 3 attempts in a row", "",
                         "systemctl reload docker"),
                 new Planted("a registry with a private authority", failing(TaskState.TASK_STATE_REJECTED,

@@ -46,7 +46,9 @@ public final class ImageInspector {
         if (image.digest().isEmpty()) {
             Optional<ImageDetails> own = local(image.reference(), limit);
             // A registry may have the same tag for more platforms than that of this copy.
-            return own.isPresent() && wasPulled(image) ? own.map(copy -> copy.toBuilder().clearPlatforms().build()) : own;
+            return own.isPresent() && wasPulled(image)
+                    ? own.map(copy -> copy.toBuilder().clearPlatforms().build())
+                    : own;
         }
         Optional<ImageDetails> cached = cache.get(image);
         if (cached.isPresent()) {

@@ -150,7 +150,8 @@ public final class ImageChoices {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (StackService service : request.getStack().getServicesList()) {
                 if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP || isNew(state, service.getSpec())) {
-                    lookups.put(service.getSpec().getName(), threads.submit(() -> of(state, service, survey, timeLeft)));
+                    lookups.put(service.getSpec().getName(),
+                            threads.submit(() -> of(state, service, survey, timeLeft)));
                 }
             }
         }

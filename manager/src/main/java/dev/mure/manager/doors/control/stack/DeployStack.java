@@ -70,7 +70,8 @@ final class DeployStack implements Decision<DeployStackResponse> {
         new StackObjects(series, ids, rollout, answer).make(spec);
         FileUsers files = new FileUsers(series.state(), rollout.getReplacedFileIdsList());
         rollout.addAllSteps(
-                new StackSteps(series, ids, images, files, answer).of(request, StackStates.deployed(present), unfinished));
+                new StackSteps(series, ids, images, files, answer).of(request, StackStates.deployed(present),
+                        unfinished));
 
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);
         StackStates.lastCompleted(present).ifPresent(next::setPrevious);

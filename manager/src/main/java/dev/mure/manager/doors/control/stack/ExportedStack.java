@@ -43,7 +43,8 @@ record ExportedStack(ClusterState state, String name) {
             ServiceSpec.Builder exported = byNames(spec).toBuilder();
             // Naming the default would make deployments of the export reset the number.
             if (spec.getReplicated().getReplicas() == 1
-                    && !deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()).getNamesReplicas()) {
+                    && !deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance())
+                            .getNamesReplicas()) {
                 exported.getReplicatedBuilder().clearReplicas();
             }
             stack.addServicesBuilder().setSpec(exported).addAllDependsOn(

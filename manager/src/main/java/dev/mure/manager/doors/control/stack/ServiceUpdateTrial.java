@@ -41,7 +41,8 @@ record ServiceUpdateTrial(Series trial, IdSource ids, Service present, Consumer<
         if (!namesReplicas && !step.getDeployed().getNamesReplicas()) {
             keepReplicas(next, old);
         } else if (isScheduledRun(step, old)) {
-            warnings.accept(List.of("was scaled up from 0 and has a run in progress, so it keeps its replicas this time"));
+            warnings.accept(
+                    List.of("was scaled up from 0 and has a run in progress, so it keeps its replicas this time"));
             next.setDeployed(step.getDeployed());
             return false;
         }
@@ -70,7 +71,8 @@ record ServiceUpdateTrial(Series trial, IdSource ids, Service present, Consumer<
         List<String> overwritten = ManualChanges.overwritten(step.getDeployed(), old, stored);
         if (!overwritten.isEmpty()) {
             warnings.accept(List.of("the deployment overwrites what was changed by hand: "
-                    + overwritten.stream().map(path -> described(path, differences)).collect(Collectors.joining(", "))));
+                    + overwritten.stream().map(path -> described(path, differences))
+                            .collect(Collectors.joining(", "))));
         }
         return abandoned || effect != Effect.UNCHANGED;
     }

@@ -142,9 +142,10 @@ final class StackSteps {
     /** A service that the files don't name, and that uses replaced content. An update would make a job run again. */
     private void addUser(Service user, Function<String, StackStep.Builder> steps) {
         if (user.hasJob()) {
-            files.outdatedFiles(user).forEach(file -> warnings.add("job " + user.getName() + " is not run again and keeps"
-                    + " the old content of " + file + ": 'mure " + FileReference.word(file.kind()) + " update "
-                    + file.name() + " FILE' runs it with the new content"));
+            files.outdatedFiles(user)
+                    .forEach(file -> warnings.add("job " + user.getName() + " is not run again and keeps"
+                            + " the old content of " + file + ": 'mure " + FileReference.word(file.kind()) + " update "
+                            + file.name() + " FILE' runs it with the new content"));
             return;
         }
         StackStep.Builder step = steps.apply(user.getName());
@@ -244,7 +245,8 @@ final class StackSteps {
                 warn(step, List.of("was removed by hand, and the deployment creates it again"));
             }
             step.getNextBuilder().setDeployed(ManualChanges.record(
-                    new ServiceViews(trial.state()).spec(trial.state().serviceByName(step.getServiceName()).orElseThrow()),
+                    new ServiceViews(trial.state())
+                            .spec(trial.state().serviceByName(step.getServiceName()).orElseThrow()),
                     step.getNext().getSpec().getReplicated().hasReplicas()));
             change.setEffect(Effect.CREATED);
         } else if (updates(stack, step, present.get(), change)) {

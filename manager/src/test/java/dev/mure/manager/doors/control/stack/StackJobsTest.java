@@ -56,7 +56,8 @@ class StackJobsTest {
     }
 
     private void failRun() {
-        runs().stream().filter(TaskStates::running).forEach(run -> shop.cluster.observe(run, TaskState.TASK_STATE_FAILED));
+        runs().stream().filter(TaskStates::running)
+                .forEach(run -> shop.cluster.observe(run, TaskState.TASK_STATE_FAILED));
     }
 
     private static UnaryOperator<ServiceSpec.Builder> restart(RestartPolicy.Condition condition) {

@@ -72,7 +72,8 @@ class StackManualChangesTest {
         assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
         assertThat(count()).isEqualTo(result);
         assertThat(warnings)
-                .isEqualTo(warned ? List.of(OVERWRITES + "replicated.replicas: " + scaled + " -> " + result) : List.of());
+                .isEqualTo(
+                        warned ? List.of(OVERWRITES + "replicated.replicas: " + scaled + " -> " + result) : List.of());
     }
 
     @Test

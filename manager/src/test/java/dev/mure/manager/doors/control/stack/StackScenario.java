@@ -142,7 +142,8 @@ final class StackScenario {
 
     DeployStackResponse deploy(boolean prune, StackSpec stack) throws Refusal {
         return decide(new DeployStack(
-                DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).addAllInactiveServices(inactive).build(),
+                DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).addAllInactiveServices(inactive)
+                        .build(),
                 images, this::nextId, "admin alice"));
     }
 

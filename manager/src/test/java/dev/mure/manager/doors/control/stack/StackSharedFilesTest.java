@@ -52,7 +52,8 @@ class StackSharedFilesTest {
         switch (kind) {
             case "plain" -> shop.plain("user", "app:1", StackSharedFilesTest::withSite);
             case "omitted" -> shop.service("user", "app:1", StackSharedFilesTest::withSite).deployed().without("user");
-            case "inactive" -> shop.service("user", "app:1", StackSharedFilesTest::withSite).deployed().inactive("user");
+            case "inactive" ->
+                    shop.service("user", "app:1", StackSharedFilesTest::withSite).deployed().inactive("user");
             default -> {
                 StackSpec.Builder other = StackSpec.newBuilder().setName("other");
                 other.addServicesBuilder().setSpec(withSite(SpecSamples.redis("shop_user", "app:1").toBuilder()));
@@ -88,7 +89,8 @@ class StackSharedFilesTest {
 
     @Test
     void aRollbackChangesNothingElseAndCoversLaterUsers() throws Exception {
-        shop.plain("user", "app:1", StackSharedFilesTest::withSite).plain("gone", "app:1", StackSharedFilesTest::withSite).config("site", "two", "web").deployed();
+        shop.plain("user", "app:1", StackSharedFilesTest::withSite)
+                .plain("gone", "app:1", StackSharedFilesTest::withSite).config("site", "two", "web").deployed();
         shop.decide(new RemoveService("shop_gone"));
         shop.plain("late", "app:1", StackSharedFilesTest::withSite).byHand("user", spec -> {
             spec.getTaskBuilder().getContainerBuilder().setImage("app:2");
@@ -104,7 +106,8 @@ class StackSharedFilesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aSecondDeploymentRollsBackToWhereTheFirstBegan(boolean namedAgain) throws Exception {
-        shop.service("user", "app:1", StackSharedFilesTest::withSite).deployed().without("user").config("site", "two", "web").deploy();
+        shop.service("user", "app:1", StackSharedFilesTest::withSite).deployed().without("user")
+                .config("site", "two", "web").deploy();
         if (namedAgain) {
             shop.service("user", "app:2", StackSharedFilesTest::withSite);
         }

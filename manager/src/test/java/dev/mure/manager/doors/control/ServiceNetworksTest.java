@@ -164,7 +164,7 @@ class ServiceNetworksTest {
         }
         ServiceSpec next = spec("s7", "small");
         refused(new CreateService("id", next, new GivenLogin(Optional.empty()), LookedUpImage.NONE),
-                "network small has virtual IPs for 6 services, and all are in use: use --endpoint-mode dnsrr or"
+                "network small has virtual IPs for 6 services, and all are in use: use the endpoint mode dnsrr, or"
                         + " another network");
         update("s6", "small,more");
         create(next.toBuilder().setEndpoint(EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.DNSRR)).build());

@@ -74,7 +74,7 @@ public final class PinnedNetworks {
                 .count();
         if (spec.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR && others >= most) {
             throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "network " + network.getName() + " has virtual IPs for "
-                    + most + " services, and all are in use: use --endpoint-mode dnsrr or another network");
+                    + most + " services, and all are in use: use the endpoint mode dnsrr, or another network");
         }
     }
 

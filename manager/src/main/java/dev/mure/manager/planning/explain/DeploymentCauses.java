@@ -42,7 +42,7 @@ final class DeploymentCauses {
         return deployment.rollout().getStepsList().stream()
                 .filter(step -> step.getProgress() != StackStep.Progress.DONE)
                 .map(step -> step.getServiceName() + ": " + switch (step.getProgress()) {
-                    case WAITING -> "waiting";
+                    case WAITING -> step.getWaitDeadlineClockMillis() > 0 ? "waiting for its run to finish" : "waiting";
                     case FAILED -> "not rolled back";
                     default -> "in progress";
                 })

@@ -48,6 +48,15 @@ class StackExplanationTest {
     }
 
     @Test
+    void aDeploymentThatWaitsForARunningJobSaysSo() throws Exception {
+        shop.service("migrate", "job:1", StackScenario.job()).deploy();
+        shop.pass(2).service("migrate", "job:2", StackScenario.job()).deploy();
+
+        assertThat(explain("shop").getFirst().getDetailsList())
+                .containsExactly("shop_migrate: waiting for its run to finish");
+    }
+
+    @Test
     void aFailedFirstDeploymentIsExplainedAfterItsServicesAreGone() throws Exception {
         shop.service("web", "crash:1").deploy();
         shop.end();

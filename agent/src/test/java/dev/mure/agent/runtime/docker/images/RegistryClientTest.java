@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What hosted registries do and docker-registry does not by itself: bearer tokens, and blobs in another server's storage. */
+/** Covers two features of hosted registries that docker-registry lacks: bearer tokens, and blobs on another server. */
 class RegistryClientTest {
 
     private static final String CONFIG = """

@@ -1,4 +1,4 @@
-/** What images declare about themselves, and the checks of a spec against it. */
+/** Reads the platforms and volumes that images declare, and checks specs against them. */
 @NullMarked
 package dev.mure.manager.doors.control.image;
 

@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * is still to be placed, so there the placement counts. Specs are compared once per revision,
  * placements once per node.
  *
- * <p>A job's tasks belong to runs. Every revision begins a run unless it changes only the placement, and all tasks of the current run
+ * <p>A job's tasks belong to runs. Every revision begins a run unless it names one that it continues, and all tasks of the current run
  * are clean.
  */
 public final class CurrentSpec {

@@ -40,9 +40,14 @@ import java.util.Optional;
  * nothing about the update that stopped. A changed policy holds for a rollout that is there as well.
  *
  * @param image what was looked up for it; another image than that of the current revision is a change like any other
+ * @param keepsRun whether a job continues its run whatever changes; otherwise it does so only for a change of its placement
  */
-public record UpdateService(UpdateServiceRequest request,
-        LookedUpImage image) implements Decision<UpdateServiceResponse> {
+public record UpdateService(UpdateServiceRequest request, LookedUpImage image,
+        boolean keepsRun) implements Decision<UpdateServiceResponse> {
+
+    public UpdateService(UpdateServiceRequest request, LookedUpImage image) {
+        this(request, image, false);
+    }
 
     @Override
     public Decided<UpdateServiceResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
@@ -64,7 +69,7 @@ public record UpdateService(UpdateServiceRequest request,
         boolean sameImage = image.digest().isEmpty() || image.digest().get().equals(digest);
         if (!sameImage || !TaskPolicies.onlyDiffer(before.getTask(), after.getTask())) {
             CurrentSpec current = new CurrentSpec(pending, service);
-            return sameImage && current.continuesRun(TaskPolicies.with(after.getTask(), before.getTask()))
+            return keepsRun || (sameImage && current.continuesRun(TaskPolicies.with(after.getTask(), before.getTask())))
                     ? newRevision(pending, service, after, login, digest, current.run(), List.of(),
                             nowMillis)
                     : newRevision(pending, service, after, login, digest(before, after, digest), 0, List.of(),

@@ -1,9 +1,15 @@
 package dev.mure.manager.doors.control.stack;
 
+import dev.mure.features.NewFields;
+import dev.mure.manager.doors.control.service.LookedUpImage;
 import dev.mure.manager.doors.control.service.PinnedFiles;
+import dev.mure.manager.doors.control.service.ServiceViews;
+import dev.mure.manager.doors.control.service.UpdateService;
+import dev.mure.manager.replication.leader.Refusal;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import java.util.Comparator;
@@ -11,6 +17,8 @@ import java.util.List;
 
 /** Finds the services of the whole cluster that use a secret or config which a deployment has replaced. */
 final class FileUsers {
+
+    private static final int CONTINUED_RUNS = NewFields.in(Revision.newBuilder().setContinuesRun(1).build()).level();
 
     private final ClusterState state;
     private final List<NamedObject> current;
@@ -47,6 +55,19 @@ final class FileUsers {
                         file -> used.isOf(file.getKindCase(), file.getName()) && !used.id().equals(file.getId())))
                 .distinct()
                 .toList();
+    }
+
+    /**
+     * Gives a job the current versions without running it again: its owner decides when it runs, and its work could
+     * not be rolled back. Returns false if an older manager rules that out.
+     */
+    boolean updateJob(Series series, Service job) throws Refusal {
+        if (!series.state().mayUseLevel(CONTINUED_RUNS)) {
+            return false;
+        }
+        ServiceSpec spec = updated(new ServiceViews(series.state()).spec(job));
+        series.add(new UpdateService(ServiceTurn.request(job, spec).build(), LookedUpImage.NONE, true));
+        return true;
     }
 
     /** The spec with the current versions. */

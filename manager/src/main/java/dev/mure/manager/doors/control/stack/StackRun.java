@@ -24,12 +24,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Takes the rollout of a stack as far as it can go now: notes who has got good, gives those their turn who waited for that, turns back at a
  * failure. What was good once stays so, as with an update that is completed.
  */
 record StackRun(Series series, IdSource ids, StackRollout.Builder rollout) {
+
+    private static final Logger log = LoggerFactory.getLogger(StackRun.class);
 
     /** Further turns are left for the next look, so that an entry of the log has room for the stack itself. */
     private static final int BYTES_AT_ONCE = 128 << 10;
@@ -73,12 +77,26 @@ record StackRun(Series series, IdSource ids, StackRollout.Builder rollout) {
         for (Service user : files.outdated()) {
             StackStep step = byName.getOrDefault(user.getName(),
                     StackStep.newBuilder().setServiceName(user.getName()).build());
-            if (!user.hasJob() && !Turns.isOpen(step)
-                    && files.outdatedFiles(user).stream().map(FileReference::id).anyMatch(withdrawn::contains)) {
+            if (Turns.isOpen(step)
+                    || files.outdatedFiles(user).stream().map(FileReference::id).noneMatch(withdrawn::contains)) {
+                continue;
+            }
+            if (!user.hasJob()) {
                 byName.put(user.getName(), step.toBuilder().setFilesOnly(true).setProgress(Progress.WAITING).build());
+            } else if (!step.getTouched()) {
+                restoreFiles(files, user);
             }
         }
         return List.copyOf(byName.values());
+    }
+
+    private void restoreFiles(FileUsers files, Service job) {
+        try {
+            boolean _ = files.updateJob(series, job);
+        } catch (Refusal refusal) {
+            // Nothing runs with the withdrawn content, so this must not hold up the rollback.
+            log.warn("Cannot restore the secrets and configs of job {}: {}", job.getName(), refusal.getMessage());
+        }
     }
 
     private void judge() {

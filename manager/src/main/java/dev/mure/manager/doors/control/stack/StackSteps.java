@@ -110,7 +110,17 @@ final class StackSteps {
                         .map(service -> StackLabel.names(service.getLabelsList(), stack)).orElse(true))
                 .toList();
         checkOmitted(OmittedServices.conflicts(series.state(), own, inactive));
-        files.outdated().stream().filter(user -> !named.contains(user.getName())).forEach(user -> addUser(user, step));
+        for (Service user : files.outdated()) {
+            StackStep.Builder known = steps.get(user.getName());
+            if (known != null && (known.hasNext() || known.getGoes())) {
+                continue;
+            }
+            if (user.hasJob()) {
+                updateJob(user);
+            } else {
+                step.apply(user.getName()).setFilesOnly(true);
+            }
+        }
 
         List<StackStep> tried = new ArrayList<>();
         for (StackStep untried : ordered(steps.values().stream().map(StackStep.Builder::build).toList())) {
@@ -139,17 +149,21 @@ final class StackSteps {
         }
     }
 
-    /** A service that the files don't name, and that uses replaced content. An update would make a job run again. */
-    private void addUser(Service user, Function<String, StackStep.Builder> steps) {
-        if (user.hasJob()) {
-            files.outdatedFiles(user)
-                    .forEach(file -> warnings.add("job " + user.getName() + " is not run again and keeps"
-                            + " the old content of " + file + ": 'mure " + FileReference.word(file.kind()) + " update "
-                            + file.name() + " FILE' runs it with the new content"));
+    /** A job that the files don't name needs no step, since nothing is started. */
+    private void updateJob(Service job) throws Refusal {
+        if (files.updateJob(series, job)) {
+            answer.addChangesBuilder().setKind("service").setName(job.getName()).setEffect(Effect.CHANGED)
+                    .setReason(uses(job) + "; the job is not run again");
             return;
         }
-        StackStep.Builder step = steps.apply(user.getName());
-        step.setFilesOnly(!step.getGoes());
+        files.outdatedFiles(job).forEach(file -> warnings.add("job " + job.getName() + " keeps the old content of "
+                + file + ", since a manager is older or away: 'mure " + FileReference.word(file.kind()) + " update "
+                + file.name() + " FILE' runs it with the new content"));
+    }
+
+    private String uses(Service user) {
+        return "it uses "
+                + files.outdatedFiles(user).stream().map(FileReference::toString).collect(Collectors.joining(", "));
     }
 
     private StackStep triedFiles(StackStep untried) throws Refusal {
@@ -161,8 +175,7 @@ final class StackSteps {
         }
         new ServiceTurn(trial, ids).updateFiles(untried.toBuilder(), files, false);
         answer.addChangesBuilder().setKind("service").setName(untried.getServiceName()).setEffect(Effect.CHANGED)
-                .setReason("it uses " + files.outdatedFiles(user.get()).stream().map(FileReference::toString)
-                        .collect(Collectors.joining(", ")))
+                .setReason(uses(user.get()))
                 .addAllDifferences(UpdateDifferences.of(before, user.get(),
                         files.updated(new ServiceViews(before).spec(user.get())), List.of()));
         return untried.toBuilder().setProgress(Progress.WAITING).build();

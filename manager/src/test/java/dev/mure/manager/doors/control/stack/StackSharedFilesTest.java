@@ -119,13 +119,33 @@ class StackSharedFilesTest {
     }
 
     @Test
-    void aJobOutsideTheFilesIsNamedAndNotRunAgain() throws Exception {
+    void aJobOutsideTheFilesGetsTheContentWithoutRunningAgain() throws Exception {
         shop.plain("restore", "job:1", spec -> job().apply(withSite(spec))).pass(2).finish("restore");
 
-        assertThat(shop.config("site", "two", "web").deploy().getWarningsList()).containsExactly(
-                "job shop_restore is not run again and keeps the old content of config shop_site:"
-                        + " 'mure config update shop_site FILE' runs it with the new content");
+        assertThat(shop.config("site", "two", "web").deploy().getChangesList()).extracting(StackChange::getReason)
+                .contains("it uses config shop_site; the job is not run again");
         assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
-        assertThat(shop.stored("restore").getRevision()).isOne();
+        assertThat(contentOfNextRun("restore")).isEqualTo("two");
+
+        shop.rollBack();
+        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(contentOfNextRun("restore")).isEqualTo("one");
+        assertThat(shop.state().tasksOfService(shop.stored("restore").getId())).hasSize(1);
+    }
+
+    @Test
+    void aRunningJobOutsideTheFilesIsNotDisturbed() throws Exception {
+        shop.plain("restore", "job:1", spec -> job().apply(withSite(spec))).pass(2);
+
+        shop.config("site", "two", "web").deployed();
+
+        assertThat(contents("restore")).containsExactly("one");
+        assertThat(contentOfNextRun("restore")).isEqualTo("two");
+    }
+
+    private String contentOfNextRun(String job) {
+        String id = shop.state().currentRevision(shop.stored(job)).orElseThrow().getTask().getContainer().getConfigs(0)
+                .getConfigId();
+        return shop.state().object(id).orElseThrow().getConfig().getData().toStringUtf8();
     }
 }

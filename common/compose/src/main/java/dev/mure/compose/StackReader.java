@@ -5,6 +5,7 @@ import dev.mure.spec.SpecProblem;
 import dev.mure.spec.StackValidation;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -45,7 +46,10 @@ record StackReader(Namespace namespace, Errors errors) {
     /** Adds the errors and warnings that managers would have, each at its key. */
     void check(StackSpec stack) {
         errors.attempt(() -> new ProblemPlaces(namespace)).ifPresent(places -> {
-            for (SpecProblem problem : StackValidation.problems(stack, SpecProblem.Syntax.COMPOSE)) {
+            List<SpecProblem> all = StackValidation.problems(stack, SpecProblem.Syntax.COMPOSE);
+            boolean refused = all.stream().anyMatch(SpecProblem::isError);
+            // Each place costs a scan of its list, and the lists of a refused file may be of any length.
+            for (SpecProblem problem : all.stream().filter(one -> one.isError() == refused).distinct().toList()) {
                 Place place = places.of(problem.location());
                 String text = place.equals(Place.NONE) ? problem.message() : ProblemPlaces.text(problem);
                 if (problem.isError()) {

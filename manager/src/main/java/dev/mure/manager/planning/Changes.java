@@ -84,18 +84,25 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return new Changes(delta.nodes(), services, tasks, delta.objects());
     }
 
-    /** The held-back tasks on nodes where a task of a removed service has ended, and those without a node when its revisions go. */
+    /**
+     * The held-back tasks on nodes where a task has begun or ceased to be a removed service's, and those without a node when that
+     * service's revisions go.
+     */
     private static Stream<Task> heldBackByRemovals(ClusterState before, StateDelta delta, ClusterState after) {
         List<String> removed = delta.services().stream().filter(id -> isRemoved(before, id) || isRemoved(after, id))
                 .toList();
         if (removed.isEmpty()) {
             return Stream.empty();
         }
-        Stream<Task> placed = Stream.concat(delta.tasks().stream(), delta.forgotten().keySet().stream())
+        Stream<Task> fencing = removed.stream().filter(id -> !isRemoved(before, id))
+                .flatMap(id -> after.tasksOfService(id).stream())
+                .filter(TaskStates::occupies);
+        Stream<Task> ended = Stream.concat(delta.tasks().stream(), delta.forgotten().keySet().stream())
                 .flatMap(id -> before.task(id).stream())
                 .filter(task -> TaskStates.occupies(task)
                         && after.task(task.getId()).filter(TaskStates::occupies).isEmpty()
-                        && (isRemoved(before, task.getServiceId()) || isRemoved(after, task.getServiceId())))
+                        && (isRemoved(before, task.getServiceId()) || isRemoved(after, task.getServiceId())));
+        Stream<Task> placed = Stream.concat(fencing, ended)
                 .map(Task::getNodeId)
                 .distinct()
                 .flatMap(node -> after.tasksOnNode(node).stream());

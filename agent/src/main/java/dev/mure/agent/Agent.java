@@ -4,13 +4,13 @@ import dev.mure.agent.dockerapi.DockerSocketProxy;
 import dev.mure.agent.dockerapi.OverlayNetworks;
 import dev.mure.agent.images.DataDisks;
 import dev.mure.agent.images.ImageCleanup;
-import dev.mure.agent.routes.RouteBook;
+import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.runtime.docker.images.Emulators;
-import dev.mure.agent.session.NodeAnswers;
+import dev.mure.agent.session.QueryHandler;
 import dev.mure.agent.session.SessionClient;
 import dev.mure.agent.session.SessionSettings;
 import dev.mure.agent.session.StatusOutbox;
@@ -18,30 +18,30 @@ import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.streams.TaskStreams;
-import dev.mure.agent.task.HeldTasks;
+import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.task.SupervisionSettings;
-import dev.mure.agent.traffic.Traffic;
-import dev.mure.agent.traffic.agents.DoorOptions;
-import dev.mure.agent.traffic.agents.OwnTasks;
+import dev.mure.agent.traffic.IngressProxy;
+import dev.mure.agent.traffic.agents.TunnelOptions;
+import dev.mure.agent.traffic.agents.LocalTaskDialer;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MureVersion;
 import dev.mure.node.Deadline;
 import dev.mure.node.HostName;
 import dev.mure.node.Platform;
 import dev.mure.node.RandomId;
-import dev.mure.node.ServiceNotice;
+import dev.mure.node.SystemdNotify;
 import dev.mure.node.template.GoDuration;
 import dev.mure.trust.CredentialRenewal;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.ConfirmationCall;
-import dev.mure.trust.grpc.DepartureCall;
+import dev.mure.trust.grpc.LeaveCall;
 import dev.mure.trust.grpc.EnrolmentRefusedException;
 import dev.mure.trust.grpc.GrpcTls;
-import dev.mure.trust.grpc.Joined;
+import dev.mure.trust.grpc.JoinResult;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.trust.grpc.ReissueCall;
 import dev.mure.trust.grpc.RenewalCall;
-import dev.mure.trust.grpc.StandingCall;
+import dev.mure.trust.grpc.DesiredCredentialsCall;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.LeaveClusterResponse;
 import dev.mure.v1.NodeDescription;
@@ -70,7 +70,7 @@ final class Agent {
 
     private static final Duration ENGINE_PERIOD = Duration.ofSeconds(2);
     /** Less than tasks would be left on a node that went away. */
-    private static final Duration ENGINE_PATIENCE = Duration.ofSeconds(5);
+    private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
 
     /** For connections that have come when the agent ends, and whose tasks are still to be reached. */
     private static final Duration LAST_WAYS = Duration.ofSeconds(3);
@@ -85,10 +85,10 @@ final class Agent {
     private final Path meshKey;
     private final int imageLimit;
     private final List<GenericResource> resources;
-    private final DoorOptions door;
+    private final TunnelOptions door;
     private final Optional<DockerSocketProxy> dockerProxy;
     private final SecureRandom random = new SecureRandom();
-    private volatile Optional<Traffic> remaining = Optional.empty();
+    private volatile Optional<IngressProxy> remaining = Optional.empty();
 
     /**
      * Does nothing yet.
@@ -106,7 +106,7 @@ final class Agent {
      */
     Agent(AgentEnrolment enrolment, ContainerRuntime runtime, Optional<DockerNetworks> engineNetworks,
             ClusterFile cluster,
-            Path meshKey, int imageLimit, List<GenericResource> resources, DoorOptions door,
+            Path meshKey, int imageLimit, List<GenericResource> resources, TunnelOptions door,
             Optional<DockerSocketProxy> dockerProxy) {
         this.enrolment = enrolment;
         this.nodeId = enrolment.nodeId();
@@ -128,12 +128,12 @@ final class Agent {
         try (runtime;
                 cluster;
                 TaskNetworking networks = new TaskNetworking(engineNetworks, nodeId, meshKey);
-                HeldTasks tasks = new HeldTasks(nodeId, runtime, networks, outbox, SupervisionSettings.defaults(),
+                TaskRegistry tasks = new TaskRegistry(nodeId, runtime, networks, outbox, SupervisionSettings.defaults(),
                         cluster.record().isSettled(nodeId), () -> cluster.update(record -> record.settled(nodeId)));
-                EngineWatch engine = EngineWatch.start(runtime, ENGINE_PERIOD);
+                EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_PERIOD);
                 ImageCleanup images = new ImageCleanup(imageLimit, runtime.images(),
                         new DataDisks(() -> engine.engine().map(RuntimeDescription::data).orElse(List.of())))) {
-            Joined joined = enrolment.enter(managers());
+            JoinResult joined = enrolment.enter(managers());
             remember(joined);
             tellSystemd();
             NodeTls tls = new NodeTls(joined.credentials());
@@ -145,34 +145,34 @@ final class Agent {
                             .flowControlWindow(TaskStreams.UNREAD_BYTES)
                             .build());
             CredentialRenewal renewal =
-                    new CredentialRenewal(enrolment.folder(), tls,
+                    new CredentialRenewal(enrolment.directory(), tls,
                             request -> byAnyManager(secured, channel -> RenewalCall.on(channel, request)),
                             request -> byAnyManager(unshown, channel -> ReissueCall.on(channel, nodeId, request)),
                             root -> byAnyManager(secured, channel -> {
                                 ConfirmationCall.on(channel, root);
                                 return root;
                             }), random);
-            AgentDeparture departure = new AgentDeparture(tasks, ended -> leave(secured, ended),
+            SwarmLeaver departure = new SwarmLeaver(tasks, ended -> leave(secured, ended),
                     Thread.currentThread()::interrupt);
-            engine.awaitFirstLook(ENGINE_PATIENCE);
+            engine.awaitFirstLook(ENGINE_TIMEOUT);
             images.start();
             log.info("Node {} ({}) joins by {}", nodeId, nodeName, String.join(", ", join));
             NodeDescription machine = machine();
-            Traffic traffic = new Traffic(nodeId, tls,
-                    new OwnTasks(tasks::serving, runtime::endpoint, tasks::portsOfEngine), door,
+            IngressProxy traffic = new IngressProxy(nodeId, tls,
+                    new LocalTaskDialer(tasks::serving, runtime::endpoint, tasks::portsOfEngine), door,
                     this::managers, networks.answers());
             streams.endLeftovers();
             OverlayNetworks overlays = new OverlayNetworks(networks::ensureBridge);
             SessionClient session = new SessionClient(nodeId, nodeName,
                     () -> description(machine, engine.engine(), traffic, networks), join,
                     cluster,
-                    tasks, outbox, new NodeAnswers(runtime, streams, tasks), images,
-                    new RouteBook(traffic, networks, overlays),
+                    tasks, outbox, new QueryHandler(runtime, streams, tasks), images,
+                    new RouteAssembler(traffic, networks, overlays),
                     address -> dial(secured, address), settings, new Random(),
                     standing -> follow(standing, renewal, departure), engine::trouble, networks::containers);
             Thread renewing = Thread.ofVirtual().name("certificate-renewal").start(() -> renewAsLongAsItRuns(renewal));
             remaining = Optional.of(traffic);
-            try (streams; AgentDoor operators = new AgentDoor(enrolment.folder(), departure)) {
+            try (streams; AgentAdminServer operators = new AgentAdminServer(enrolment.directory(), departure)) {
                 operators.start();
                 traffic.start();
                 networks.begin(tasks, traffic);
@@ -196,7 +196,7 @@ final class Agent {
     void keepConnections(Duration limit) throws InterruptedException {
         Deadline end = Deadline.in(limit);
         if (remaining.isPresent()) {
-            try (Traffic traffic = remaining.get()) {
+            try (IngressProxy traffic = remaining.get()) {
                 if (traffic.open() > 0) {
                     log.info("Connections to published ports that may go on for {}: {}",
                             GoDuration.print(limit), traffic.open());
@@ -212,13 +212,13 @@ final class Agent {
     /** From here on the node is one of the cluster's, whoever can be reached of it. */
     private static void tellSystemd() {
         try {
-            ServiceNotice.ready();
+            SystemdNotify.ready();
         } catch (IOException e) {
             log.warn("{}", e.getMessage(), e);
         }
     }
 
-    private void runUntilItLeft(SessionClient session, AgentDeparture departure, TaskNetworking networks)
+    private void runUntilItLeft(SessionClient session, SwarmLeaver departure, TaskNetworking networks)
             throws WrongClusterException, IOException, InterruptedException {
         try {
             session.run();
@@ -235,8 +235,8 @@ final class Agent {
     }
 
     /** What the cluster wants of this node. */
-    private static void follow(NodeStanding standing, CredentialRenewal renewal, AgentDeparture departure) {
-        StandingCall.parse(standing).ifPresent(renewal::want);
+    private static void follow(NodeStanding standing, CredentialRenewal renewal, SwarmLeaver departure) {
+        DesiredCredentialsCall.parse(standing).ifPresent(renewal::want);
         if (standing.getLeaving()) {
             departure.begin();
         }
@@ -246,11 +246,11 @@ final class Agent {
      * Managers that have not heard of the node yet don't serve it. Those that it joined by stand for all until a session names them: the agent may
      * end before that, and be started without any.
      */
-    private void remember(Joined joined) throws WrongClusterException, IOException {
+    private void remember(JoinResult joined) throws WrongClusterException, IOException {
         String clusterId = joined.credentials().identity().clusterId();
         ClusterRecord known = cluster.record();
         if (!known.clusterId().isEmpty() && !known.clusterId().equals(clusterId)) {
-            throw new WrongClusterException("the certificate in " + enrolment.folder().path() + " is of cluster "
+            throw new WrongClusterException("the certificate in " + enrolment.directory().path() + " is of cluster "
                     + clusterId + ", the containers of this node belong to cluster " + known.clusterId());
         }
         if (known.clusterId().isEmpty()) {
@@ -290,7 +290,7 @@ final class Agent {
         String why = "none is known";
         for (String manager : managers) {
             try {
-                return DepartureCall.on(secured, manager, ended);
+                return LeaveCall.on(secured, manager, ended);
             } catch (IOException e) {
                 why = manager + " answers " + e.getMessage();
             }
@@ -310,8 +310,8 @@ final class Agent {
                 .setHostname(HostName.ofThisMachine())
                 .setOs(Platform.os())
                 .setArchitecture(Platform.architecture())
-                .setNanoCpus(MachineSize.nanoCpus())
-                .setMemoryBytes(MachineSize.memoryBytes())
+                .setNanoCpus(MachineResources.nanoCpus())
+                .setMemoryBytes(MachineResources.memoryBytes())
                 .addAllGenericResources(resources)
                 .setMureVersion(MureVersion.OWN)
                 .setFeatureLevel(FeatureLevel.OWN)
@@ -320,7 +320,7 @@ final class Agent {
     }
 
     private NodeDescription description(NodeDescription machine, Optional<RuntimeDescription> engine,
-            Traffic traffic, TaskNetworking networks) {
+            IngressProxy traffic, TaskNetworking networks) {
         NodeDescription.Builder description = machine.toBuilder()
                 .setTrafficAddress(traffic.address())
                 .addAllClosedPorts(traffic.closedPorts())

@@ -1,6 +1,6 @@
 package dev.mure.agent;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
@@ -9,8 +9,8 @@ import dev.mure.trust.NodeRole;
 import dev.mure.trust.UnknownKeyException;
 import dev.mure.trust.grpc.EnrolmentRefusedException;
 import dev.mure.trust.grpc.JoinRequest;
-import dev.mure.trust.grpc.Joined;
-import dev.mure.trust.grpc.ReturnRequest;
+import dev.mure.trust.grpc.JoinResult;
+import dev.mure.trust.grpc.RejoinRequest;
 import java.io.IOException;
 import java.nio.channels.Channel;
 import java.nio.channels.FileLock;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * How an agent becomes one of the cluster's: by the certificate in its data folder, or the key of one whose time is over, else with a token, else
  * by the manager that is being started on the same folder.
  */
-record AgentEnrolment(DataFolder folder, String nodeId, String nodeName, List<String> join, Optional<JoinToken> token) {
+record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, List<String> join, Optional<JoinToken> token) {
 
     private static final Logger log = LoggerFactory.getLogger(AgentEnrolment.class);
 
@@ -40,20 +40,20 @@ record AgentEnrolment(DataFolder folder, String nodeId, String nodeName, List<St
      * @param managers that are known, HOST:PORT; at least one
      * @throws EnrolmentRefusedException if it gets none
      */
-    Joined enter(List<String> managers) throws EnrolmentRefusedException, IOException, InterruptedException {
-        CredentialFile file = new CredentialFile(folder);
+    JoinResult enter(List<String> managers) throws EnrolmentRefusedException, IOException, InterruptedException {
+        CredentialFile file = new CredentialFile(directory);
         Optional<Credentials> present = file.read();
         if (token.isPresent() && (present.isEmpty() || file.isOutdatedBy(token.get()))) {
             return byToken(token.get());
         }
         if (present.isEmpty()) {
-            return new Joined(ofManager(file), 0, 0);
+            return new JoinResult(ofManager(file), 0, 0);
         }
         if (present.get().isGood(Instant.now())) {
-            return new Joined(present.get(), 0, 0);
+            return new JoinResult(present.get(), 0, 0);
         }
         try {
-            return new Joined(new ReturnRequest(folder, managers).untilAnswered(present.get()), 0, 0);
+            return new JoinResult(new RejoinRequest(directory, managers).untilAnswered(present.get()), 0, 0);
         } catch (UnknownKeyException e) {
             log.warn("The cluster does not know this node by its key: {}", e.getMessage());
             return byToken(token.orElseThrow(() -> new EnrolmentRefusedException(
@@ -61,14 +61,14 @@ record AgentEnrolment(DataFolder folder, String nodeId, String nodeName, List<St
         }
     }
 
-    private Joined byToken(JoinToken shown) throws EnrolmentRefusedException, IOException, InterruptedException {
-        return new JoinRequest(folder, nodeId, nodeName, Optional.of(NodeRole.WORKER), shown, join).join(EVER);
+    private JoinResult byToken(JoinToken shown) throws EnrolmentRefusedException, IOException, InterruptedException {
+        return new JoinRequest(directory, nodeId, nodeName, Optional.of(NodeRole.WORKER), shown, join).join(EVER);
     }
 
     /** That of a manager which is being started on the same folder. */
     private Credentials ofManager(CredentialFile file)
             throws EnrolmentRefusedException, IOException, InterruptedException {
-        log.info("No certificate and no token: waiting for a manager that is started on {}", folder.path());
+        log.info("No certificate and no token: waiting for a manager that is started on {}", directory.path());
         Deadline deadline = Deadline.in(MANAGER_STARTS);
         while (!deadline.isOver()) {
             Optional<Credentials> found = file.read();
@@ -87,18 +87,18 @@ record AgentEnrolment(DataFolder folder, String nodeId, String nodeName, List<St
      */
     void forget() throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(MANAGER_STARTS);
-        Optional<FileLock> alone = folder.lock("manager");
+        Optional<FileLock> alone = directory.lock("manager");
         while (alone.isEmpty() && !deadline.isOver()) {
             Thread.sleep(LOOK);
-            alone = folder.lock("manager");
+            alone = directory.lock("manager");
         }
         if (alone.isEmpty()) {
-            log.warn("A manager still runs on {}: empty it before the node joins again", folder.path());
+            log.warn("A manager still runs on {}: empty it before the node joins again", directory.path());
             return;
         }
         try (Channel _ = alone.get().acquiredBy()) {
-            new CredentialFile(folder).delete();
-            folder.forgetNodeId();
+            new CredentialFile(directory).delete();
+            directory.forgetNodeId();
         }
     }
 }

@@ -5,9 +5,9 @@ import dev.mure.agent.dockerapi.DockerSocketProxy;
 import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.features.MureVersion;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.FatalErrors;
-import dev.mure.node.NativeFolder;
+import dev.mure.node.NativeLibraryDirectory;
 import dev.mure.trust.grpc.EnrolmentRefusedException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -86,26 +86,26 @@ public final class AgentMain {
         System.setProperty("mure.node", options.name());
         Path dataDir = options.dataDir();
         try {
-            DataFolder folder = DataFolder.open(dataDir);
-            String nodeId = folder.nodeId(new SecureRandom());
-            Optional<FileLock> lock = folder.lock("agent");
+            DataDirectory directory = DataDirectory.open(dataDir);
+            String nodeId = directory.nodeId(new SecureRandom());
+            Optional<FileLock> lock = directory.lock("agent");
             if (lock.isEmpty()) {
                 err.println(
                         "mure agent: another agent uses " + dataDir + "; end it, or give this one its own --data-dir");
                 return FAILED;
             }
-            Path state = StateFolder.open(dataDir, options.stateDir());
-            NativeFolder.choose(state);
+            Path state = StateDirectory.open(dataDir, options.stateDir());
+            NativeLibraryDirectory.choose(state);
             AgentEnrolment enrolment =
-                    new AgentEnrolment(folder, nodeId, options.name(), options.join(), options.token());
-            Optional<DockerSocket> socket = openSocket(folder, options);
+                    new AgentEnrolment(directory, nodeId, options.name(), options.join(), options.token());
+            Optional<DockerSocket> socket = openSocket(directory, options);
             ClusterFile cluster = ClusterFile.open(state);
             Optional<DockerSocketProxy> proxy =
                     socket.map(own -> new DockerSocketProxy(own, options.engineSocket(), dataDir));
             Agent agent = new Agent(enrolment, options.openRuntime(state, nodeId, socket), options.openNetworks(),
                     cluster, state.resolve("mesh-key"), options.imageCleanup(),
                     options.genericResources(), options.door(), proxy);
-            return run(new AgentProcess(folder, agent, options.keepConnections()), lock.get(), err);
+            return run(new AgentProcess(directory, agent, options.keepConnections()), lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "
                     + Optional.ofNullable(e.getReason()).orElse(e.getClass().getSimpleName()));
@@ -117,12 +117,12 @@ public final class AgentMain {
     }
 
     /** An agent that has none runs its tasks all the same. */
-    private static Optional<DockerSocket> openSocket(DataFolder folder, AgentOptions options) {
+    private static Optional<DockerSocket> openSocket(DataDirectory directory, AgentOptions options) {
         if (options.engineSocket().isEmpty() && !DockerSocket.isFromSystemd(System.getenv())) {
             return Optional.empty();
         }
         try {
-            return Optional.of(DockerSocket.open(folder.path(), System.getenv()));
+            return Optional.of(DockerSocket.open(directory.path(), System.getenv()));
         } catch (IOException e) {
             LoggerFactory.getLogger(AgentMain.class).warn("Cannot open the Docker socket of this node: {}",
                     e.getMessage());

@@ -1,22 +1,22 @@
 package dev.mure.agent;
 
 import dev.mure.agent.dockerapi.DockerSocket;
-import dev.mure.agent.files.TaskFolders;
+import dev.mure.agent.files.TaskFileMounts;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.DeclaredResources;
 import dev.mure.agent.runtime.docker.DockerFiles;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.runtime.docker.DockerRuntime;
 import dev.mure.agent.runtime.process.ProcessRuntime;
-import dev.mure.agent.traffic.agents.DoorOptions;
+import dev.mure.agent.traffic.agents.TunnelOptions;
 import dev.mure.features.MureVersion;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.HostName;
 import dev.mure.node.NodeAddress;
-import dev.mure.node.NodeMemory;
+import dev.mure.node.SharedMemoryDirectory;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.template.GoDuration;
-import dev.mure.trust.GivenToken;
+import dev.mure.trust.JoinTokenOption;
 import dev.mure.trust.JoinToken;
 import dev.mure.v1.GenericResource;
 import java.io.IOException;
@@ -212,13 +212,13 @@ final class AgentOptions {
     Path dataDir() {
         return dataDir != null
                 ? dataDir
-                : DataFolder.defaultPath(environment, System.getProperty("user.name", ""),
+                : DataDirectory.defaultPath(environment, System.getProperty("user.name", ""),
                         Path.of(System.getProperty("user.home", "/")));
     }
 
     /** Where the agent keeps what no manager has to do with. */
     Path stateDir() {
-        return stateDir != null ? stateDir : dataDir().resolve(StateFolder.USUAL);
+        return stateDir != null ? stateDir : dataDir().resolve(StateDirectory.USUAL);
     }
 
     String name() {
@@ -230,16 +230,16 @@ final class AgentOptions {
     }
 
     /** Where other agents find this one. */
-    DoorOptions door() {
+    TunnelOptions door() {
         Optional<String> said = Optional.ofNullable(advertise);
         Optional<NodeAddress> whole = said.flatMap(NodeAddress::parse);
-        return new DoorOptions(whole.map(NodeAddress::host).or(() -> said.flatMap(NodeAddress::host)),
+        return new TunnelOptions(whole.map(NodeAddress::host).or(() -> said.flatMap(NodeAddress::host)),
                 whole.map(NodeAddress::port), Optional.ofNullable(listen).flatMap(NodeAddress::parse));
     }
 
     /** The join token, where one was given. */
     Optional<JoinToken> token() {
-        return GivenToken.find(Optional.ofNullable(token), Optional.ofNullable(tokenFile), environment);
+        return JoinTokenOption.find(Optional.ofNullable(token), Optional.ofNullable(tokenFile), environment);
     }
 
     /** In percent of the disk; 0 = never. */
@@ -261,7 +261,7 @@ final class AgentOptions {
                     Files.createDirectories(state).resolve("pulled-images"),
                     socket.filter(_ -> !bareEngine && engineSocket().isPresent()).map(own -> own::forContainer));
             case process -> new ProcessRuntime(images(),
-                    state.resolve("process"), MureVersion.OWN, NodeMemory.folder(nodeId).map(TaskFolders::in));
+                    state.resolve("process"), MureVersion.OWN, SharedMemoryDirectory.directory(nodeId).map(TaskFileMounts::in));
         };
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.agent;
 
 import dev.mure.agent.session.WrongClusterException;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.grpc.EnrolmentRefusedException;
 import java.io.IOException;
 import java.nio.channels.FileLock;
@@ -26,7 +26,7 @@ final class AgentProcess {
     /** So many may go on beside the agents after them: each keeps the memory of one. */
     private static final int MOST_REMAINING = 4;
 
-    private final DataFolder folder;
+    private final DataDirectory directory;
     private final Agent agent;
     private final Duration keepConnections;
     private final ServiceShell shell = new ServiceShell();
@@ -34,8 +34,8 @@ final class AgentProcess {
     private final CountDownLatch ended = new CountDownLatch(1);
 
     /** @param keepConnections for which it goes on at most when a signal has ended the agent */
-    AgentProcess(DataFolder folder, Agent agent, Duration keepConnections) {
-        this.folder = folder;
+    AgentProcess(DataDirectory directory, Agent agent, Duration keepConnections) {
+        this.directory = directory;
         this.agent = agent;
         this.keepConnections = keepConnections;
     }
@@ -54,7 +54,7 @@ final class AgentProcess {
             ended.countDown();
         }
         shell.end();
-        Optional<FileLock> place = placeToRemain(folder);
+        Optional<FileLock> place = placeToRemain(directory);
         try {
             agent.keepConnections(place.isPresent() ? rest : END);
         } catch (InterruptedException e) {
@@ -67,9 +67,9 @@ final class AgentProcess {
     }
 
     /** Held until it is closed; empty if none is free. */
-    static Optional<FileLock> placeToRemain(DataFolder folder) throws IOException {
+    static Optional<FileLock> placeToRemain(DataDirectory directory) throws IOException {
         for (int place = 1; place <= MOST_REMAINING; place++) {
-            Optional<FileLock> lock = folder.lock("remaining-" + place);
+            Optional<FileLock> lock = directory.lock("remaining-" + place);
             if (lock.isPresent()) {
                 return lock;
             }

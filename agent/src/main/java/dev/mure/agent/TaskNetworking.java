@@ -1,22 +1,22 @@
 package dev.mure.agent;
 
-import dev.mure.agent.names.NameServer;
-import dev.mure.agent.names.Names;
-import dev.mure.agent.network.MachineCommands;
+import dev.mure.agent.names.DnsServer;
+import dev.mure.agent.names.DnsTable;
+import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.network.NetworkTable;
 import dev.mure.agent.network.NodeNetworks;
 import dev.mure.agent.network.PortRules;
-import dev.mure.agent.network.ReturnPath;
-import dev.mure.agent.routes.RouteFollower;
+import dev.mure.agent.network.TransparentReturnPath;
+import dev.mure.agent.routes.RouteListener;
 import dev.mure.agent.routes.RouteTable;
-import dev.mure.agent.runtime.Attachments;
-import dev.mure.agent.runtime.Attachments.Attachment;
+import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.NetworkAttachments.Attachment;
 import dev.mure.agent.runtime.NetworkAccess;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.AttachedContainerWatcher;
 import dev.mure.agent.runtime.docker.DockerNetworks;
-import dev.mure.agent.task.HeldTasks;
-import dev.mure.agent.traffic.Traffic;
+import dev.mure.agent.task.TaskRegistry;
+import dev.mure.agent.traffic.IngressProxy;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.NetworkAddress;
@@ -34,19 +34,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What tasks of this node have of networks: addresses and names in them, and the ports that their engine takes. */
-final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseable {
+final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskNetworking.class);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     /** Each change costs a new session with the managers. */
     private static final Duration LOOK = Duration.ofMinutes(1);
     private static final Duration FIRST_LOOK = Duration.ofSeconds(5);
 
-    private record Node(HeldTasks tasks, Traffic traffic) {}
+    private record Node(TaskRegistry tasks, IngressProxy traffic) {}
 
     private final NodeNetworks networks;
-    private final NameServer names = new NameServer();
+    private final DnsServer names = new DnsServer();
     /** An agent that manages no containers leaves its machine's rules alone. */
     private final Optional<PortRules> portRules;
     private final Optional<AttachedContainerWatcher> containers;
@@ -60,9 +60,9 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     /** Changes nothing yet. */
     TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKey) {
         networks = new NodeNetworks(new NodeNetworks.Settings(nodeId, meshKey, this::port),
-                MachineCommands.ofThisMachine(), engine);
+                HostCommandRunner.ofThisMachine(), engine);
         containers = engine.map(own -> own.containers(NodeNetworks.LABEL, this::name));
-        portRules = engine.map(_ -> new PortRules(MachineCommands.ofThisMachine(), nodeId,
+        portRules = engine.map(_ -> new PortRules(HostCommandRunner.ofThisMachine(), nodeId,
                 networks::isInMesh, () -> node.orElseThrow().traffic));
     }
 
@@ -71,7 +71,7 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     }
 
     /** To be called before there are tasks, which need this to be made. */
-    void begin(HeldTasks tasks, Traffic traffic) throws InterruptedException {
+    void begin(TaskRegistry tasks, IngressProxy traffic) throws InterruptedException {
         node = Optional.of(new Node(tasks, traffic));
         looking.start();
         boolean _ = firstLook.await(FIRST_LOOK.toMillis(), TimeUnit.MILLISECONDS);
@@ -112,8 +112,8 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     }
 
     /** What tasks answer to clients. */
-    ReturnPath answers() {
-        return portRules.<ReturnPath>map(rules -> rules).orElse(ReturnPath.NONE);
+    TransparentReturnPath answers() {
+        return portRules.<TransparentReturnPath>map(rules -> rules).orElse(TransparentReturnPath.NONE);
     }
 
     /** Whether that is wanted and can't be. */
@@ -122,26 +122,26 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     }
 
     @Override
-    public Attachments attach(Assignment task) throws RuntimeFailure, InterruptedException {
+    public NetworkAttachments attach(Assignment task) throws ContainerRuntimeException, InterruptedException {
         if (node.isPresent()) {
             node.get().traffic.makeWay();
         }
         if (task.getAddressesCount() == 0) {
-            return Attachments.NONE;
+            return NetworkAttachments.NONE;
         }
         List<Attachment> attachments = new ArrayList<>();
         for (NetworkAddress address : task.getAddressesList()) {
-            attachments.add(new Attachment(networks.join(address.getNetworkId(), PATIENCE), address.getAddress()));
+            attachments.add(new Attachment(networks.join(address.getNetworkId(), TIMEOUT), address.getAddress()));
         }
         listen();
         name();
-        return new Attachments(attachments, networks.nameServers());
+        return new NetworkAttachments(attachments, networks.nameServers());
     }
 
     /** Prepares a network for a container that is not a task, and returns the engine's name for it. */
-    String ensureBridge(String networkId, Duration timeout) throws RuntimeFailure, InterruptedException {
+    String ensureBridge(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException {
         if (firstLook.getCount() == 0 && !membership.getTrouble().isEmpty()) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "this node has no networks: " + membership.getTrouble());
         }
         String name = networks.join(networkId, timeout);
@@ -159,7 +159,7 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
         // A container of this node sends queries before the managers know of it.
         List<Route> all = new ArrayList<>(now.services().values());
         containers().ifPresent(own -> all.add(Route.newBuilder().setContainers(own).build()));
-        names.follow(Names.of(now.mesh(), all,
+        names.follow(DnsTable.of(now.mesh(), all,
                 node.map(known -> known.tasks.inNetworks()).orElse(List.of())));
     }
 
@@ -181,7 +181,7 @@ final class TaskNetworking implements NetworkAccess, RouteFollower, AutoCloseabl
     /** The agent is about to end, and takes no new connections to published ports. */
     void closePorts() throws InterruptedException {
         if (node.isPresent()) {
-            Traffic traffic = node.get().traffic;
+            IngressProxy traffic = node.get().traffic;
             if (portRules.isPresent()) {
                 portRules.get().closePorts(traffic::closePorts);
             } else {

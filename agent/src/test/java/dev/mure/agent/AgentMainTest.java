@@ -54,7 +54,7 @@ class AgentMainTest {
     private static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final List<Process> processes = new ArrayList<>();
 
@@ -106,29 +106,29 @@ class AgentMainTest {
 
     @Test
     void anAgentRunsATaskThatOutlivesIt() throws Exception {
-        Path image = Files.createDirectories(folder.resolve("images/box/1"));
+        Path image = Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(image.resolve("image.json"), "{\"Cmd\": [\"/bin/sleep\", \"1000\"]}");
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
-            manager.letIn(folder.resolve("data"));
+            manager.letIn(directory.resolve("data"));
             Process first = launch("first", manager);
             FakeSession session = manager.session();
             assertThat(session.hello().getNodeName()).isEqualTo("worker");
             assertThat(session.hello().getDescription().getRuntime()).isEqualTo("process");
-            assertThat(folder.resolve("data/node")).hasContent("id=" + session.hello().getNodeId());
+            assertThat(directory.resolve("data/node")).hasContent("id=" + session.hello().getNodeId());
             session.assign(order(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
             TaskStatus running = await(session, TaskState.TASK_STATE_RUNNING);
             ProcessHandle task = ProcessHandle.of(running.getContainer().getPid()).orElseThrow();
 
             Process second = launch("second", manager);
             assertThat(second.waitFor()).isEqualTo(1);
-            assertThat(folder.resolve("second.err")).content().startsWith("mure agent: another agent uses ")
+            assertThat(directory.resolve("second.err")).content().startsWith("mure agent: another agent uses ")
                     .hasLineCount(1);
 
             first.destroy(); // SIGTERM
             assertThat(first.waitFor()).isZero();
             assertThat(session.sawGoodbye()).isTrue();
             assertThat(task.isAlive()).isTrue();
-            assertThat(folder.resolve("first.err")).content().contains(
+            assertThat(directory.resolve("first.err")).content().contains(
                     "worker Agent: Node " + session.hello().getNodeId(),
                     "Joined cluster cluster");
 
@@ -146,9 +146,9 @@ class AgentMainTest {
     /** This manager never says which managers there are. */
     @Test
     void anAgentThatIsKilledRightAfterItJoinedFindsItsWayBack() throws Exception {
-        Files.createDirectories(folder.resolve("images"));
+        Files.createDirectories(directory.resolve("images"));
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
-            manager.letIn(folder.resolve("data"));
+            manager.letIn(directory.resolve("data"));
             Process first = launch("first", manager);
             String node = manager.session().hello().getNodeId();
             first.destroyForcibly().waitFor();
@@ -162,11 +162,11 @@ class AgentMainTest {
     /** A machine often has one disk for all, so there is no room for temporary files either. */
     @Test
     void anAgentStartsOnAFullDiskAndWhatRunsGoesOn() throws Exception {
-        assumeTrue(SmallDisk.isPossible(), "needs root");
-        Path image = Files.createDirectories(folder.resolve("images/box/1"));
+        assumeTrue(TmpfsDisk.isPossible(), "needs root");
+        Path image = Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(image.resolve("image.json"), "{\"Cmd\": [\"/bin/sleep\", \"1000\"]}");
-        Path data = folder.resolve("data");
-        try (SmallDisk disk = SmallDisk.mount(data); FakeManager manager = FakeManager.onLoopback("cluster")) {
+        Path data = directory.resolve("data");
+        try (TmpfsDisk disk = TmpfsDisk.mount(data); FakeManager manager = FakeManager.onLoopback("cluster")) {
             manager.letIn(data);
             Process first = launch("first", manager);
             FakeSession session = manager.session();
@@ -197,11 +197,11 @@ class AgentMainTest {
     /** The program needs a while until it listens; whoever asks before that waits. */
     @Test
     void aPublishedPortLeadsToATask() throws Exception {
-        Path image = Files.createDirectories(folder.resolve("images/box/1"));
+        Path image = Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(image.resolve("image.json"), new Gson().toJson(Map.of("Cmd",
                 List.of(JAVA, "-Xmx32m", "-cp", System.getProperty("java.class.path"), PortProgram.class.getName()))));
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
-            manager.letIn(folder.resolve("data"));
+            manager.letIn(directory.resolve("data"));
             launch("agent", manager);
             FakeSession session = manager.session();
             IngressPort port = IngressPort.newBuilder().setTargetPort(80).setPublishedPort(freePort())
@@ -240,12 +240,12 @@ class AgentMainTest {
 
     @Test
     void aManagerOfAnotherClusterIsNotTrustedAndADeadOneDoesNotHideWhy() throws Exception {
-        Files.createDirectories(folder.resolve("images"));
+        Files.createDirectories(directory.resolve("images"));
         try (FakeManager manager = FakeManager.onLoopback("cluster");
                 FakeManager other = FakeManager.onLoopback("cluster")) {
-            manager.letIn(folder.resolve("data"));
+            manager.letIn(directory.resolve("data"));
             Process misled = launch("misled", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
-            Awaitility.await().atMost(SOON).untilAsserted(() -> assertThat(folder.resolve("misled.err")).content()
+            Awaitility.await().atMost(SOON).untilAsserted(() -> assertThat(directory.resolve("misled.err")).content()
                     .contains("No session, trying on", "the certificate is not of this cluster",
                             "of a root that replaced its old one", "Connection refused"));
             misled.destroy();
@@ -260,7 +260,7 @@ class AgentMainTest {
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
             Process process = launch("process", manager, "--token", token.text());
             assertThat(process.waitFor()).isEqualTo(1);
-            assertThat(folder.resolve("process.err")).content()
+            assertThat(directory.resolve("process.err")).content()
                     .contains("mure agent: " + manager.hostAndPort() + ": remote CA does not match fingerprint")
                     .doesNotContain(token.text());
         }
@@ -270,10 +270,10 @@ class AgentMainTest {
     void aNodeWithAnExpiredCertificateIsToldWhatToDoWhereTheClusterDoesNotKnowItsKey() throws Exception {
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
             Instant then = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(10);
-            manager.letIn(folder.resolve("data"), then);
+            manager.letIn(directory.resolve("data"), then);
             Process process = launch("process", manager);
             assertThat(process.waitFor()).isEqualTo(1);
-            assertThat(Files.readAllLines(folder.resolve("process.err"))).last().asString()
+            assertThat(Files.readAllLines(directory.resolve("process.err"))).last().asString()
                     .isEqualTo("mure agent: the certificate of this node is not good now, and it gets no other one:"
                             + " a valid join token is necessary");
         }
@@ -321,14 +321,14 @@ class AgentMainTest {
                 "--enable-native-access=ALL-UNNAMED",
                 "-Dlogback.configurationFile=logback.xml", "-cp", System.getProperty("java.class.path"),
                 AgentMain.class.getName(), "--data-dir",
-                folder.resolve("data").toString(), "--name", "worker", "--join", join,
+                directory.resolve("data").toString(), "--name", "worker", "--join", join,
                 "--runtime",
                 "process",
-                "--images", folder.resolve("images").toString()));
+                "--images", directory.resolve("images").toString()));
         command.addAll(List.of(flags));
         Process process = new ProcessBuilder(command)
-                .redirectOutput(folder.resolve(name + ".out").toFile())
-                .redirectError(folder.resolve(name + ".err").toFile())
+                .redirectOutput(directory.resolve(name + ".out").toFile())
+                .redirectError(directory.resolve(name + ".err").toFile())
                 .start();
         processes.add(process);
         return process;

@@ -2,7 +2,7 @@ package dev.mure.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import java.nio.channels.FileLock;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,13 +18,13 @@ class AgentProcessTest {
     /** A service may be restarted again and again while clients keep their connections. */
     @Test
     void fourProcessesAtMostGoOnWithoutTheirAgents() throws Exception {
-        DataFolder folder = DataFolder.open(dir);
+        DataDirectory directory = DataDirectory.open(dir);
         List<FileLock> taken = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            taken.add(AgentProcess.placeToRemain(folder).orElseThrow());
+            taken.add(AgentProcess.placeToRemain(directory).orElseThrow());
         }
-        assertThat(AgentProcess.placeToRemain(folder)).isEmpty();
+        assertThat(AgentProcess.placeToRemain(directory)).isEmpty();
         taken.getFirst().close();
-        assertThat(AgentProcess.placeToRemain(folder)).isPresent();
+        assertThat(AgentProcess.placeToRemain(directory)).isPresent();
     }
 }

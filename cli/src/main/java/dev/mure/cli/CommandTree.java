@@ -3,31 +3,31 @@ package dev.mure.cli;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
 import dev.mure.cli.command.FlagSpecs;
-import dev.mure.cli.command.access.Exec;
-import dev.mure.cli.command.access.Forward;
-import dev.mure.cli.command.completion.Completion;
+import dev.mure.cli.command.access.ExecCommand;
+import dev.mure.cli.command.access.ForwardCommand;
+import dev.mure.cli.command.completion.CompletionCommand;
 import dev.mure.cli.command.context.ContextCommands;
-import dev.mure.cli.command.doctor.Doctor;
-import dev.mure.cli.command.events.Events;
-import dev.mure.cli.command.explain.Explain;
+import dev.mure.cli.command.doctor.DoctorCommand;
+import dev.mure.cli.command.events.EventsCommand;
+import dev.mure.cli.command.explain.ExplainCommand;
 import dev.mure.cli.command.file.FileCommands;
-import dev.mure.cli.command.file.Noun;
-import dev.mure.cli.command.importing.Import;
-import dev.mure.cli.command.lab.Demo;
+import dev.mure.cli.command.file.FileNoun;
+import dev.mure.cli.command.importing.ImportCommand;
+import dev.mure.cli.command.lab.DemoCommand;
 import dev.mure.cli.command.lab.LabCommands;
-import dev.mure.cli.command.manual.Help;
-import dev.mure.cli.command.manual.Reference;
+import dev.mure.cli.command.manual.HelpCommand;
+import dev.mure.cli.command.manual.ReferenceCommand;
 import dev.mure.cli.command.network.NetworkCommands;
 import dev.mure.cli.command.node.NodeCommands;
 import dev.mure.cli.command.rollout.RolloutCommands;
 import dev.mure.cli.command.service.ServiceCommands;
 import dev.mure.cli.command.stack.StackCommands;
 import dev.mure.cli.command.swarm.SwarmCommands;
-import dev.mure.cli.command.top.Top;
-import dev.mure.cli.command.ui.Ui;
-import dev.mure.cli.command.version.Version;
+import dev.mure.cli.command.top.TopCommand;
+import dev.mure.cli.command.ui.UiCommand;
+import dev.mure.cli.command.version.VersionCommand;
 import dev.mure.cli.command.volume.VolumeCommands;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Installation;
 import java.util.List;
@@ -143,8 +143,8 @@ final class CommandTree {
             case "service" -> new ServiceCommands();
             case "stack" -> new StackCommands();
             case "rollout" -> new RolloutCommands();
-            case "secret" -> new FileCommands(Noun.SECRET);
-            case "config" -> new FileCommands(Noun.CONFIG);
+            case "secret" -> new FileCommands(FileNoun.SECRET);
+            case "config" -> new FileCommands(FileNoun.CONFIG);
             case "node" -> new NodeCommands();
             case "network" -> new NetworkCommands();
             case "volume" -> new VolumeCommands();
@@ -157,30 +157,30 @@ final class CommandTree {
 
     private static @Nullable Command single(String name) {
         return switch (name) {
-            case "doctor" -> new Doctor();
-            case "import" -> new Import();
-            case "exec" -> new Exec();
-            case "forward" -> new Forward();
-            case "demo" -> new Demo(CommandTree::run);
-            case "completion" -> new Completion(CommandTree::complete);
-            case "explain" -> new Explain();
-            case "events" -> new Events();
-            case "top" -> new Top();
-            case "ui" -> new Ui();
-            case "version" -> new Version();
-            case "help" -> new Help(NOUNS, CommandTree::run, Installation.ofThisProcess());
-            case "reference" -> new Reference(CommandTree::complete);
+            case "doctor" -> new DoctorCommand();
+            case "import" -> new ImportCommand();
+            case "exec" -> new ExecCommand();
+            case "forward" -> new ForwardCommand();
+            case "demo" -> new DemoCommand(CommandTree::run);
+            case "completion" -> new CompletionCommand(CommandTree::complete);
+            case "explain" -> new ExplainCommand();
+            case "events" -> new EventsCommand();
+            case "top" -> new TopCommand();
+            case "ui" -> new UiCommand();
+            case "version" -> new VersionCommand();
+            case "help" -> new HelpCommand(NOUNS, CommandTree::run, Installation.ofThisProcess());
+            case "reference" -> new ReferenceCommand(CommandTree::complete);
             default -> null;
         };
     }
 
-    private static ExitCode run(Environment environment, String... arguments) {
+    private static ExitCode run(CliEnvironment environment, String... arguments) {
         return new Mure(environment).run(arguments);
     }
 
     /** @param installation where its flags are read; without one it is only listed */
     private void addOther(String name, Optional<Installation> installation) {
-        OtherProgram program = Objects.requireNonNull(OtherProgram.named(name), name);
+        DaemonCommand program = Objects.requireNonNull(DaemonCommand.named(name), name);
         if (installation.isPresent()) {
             root.addSubcommand(name, program.whole(installation.get()));
         } else {

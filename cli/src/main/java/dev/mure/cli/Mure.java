@@ -3,17 +3,17 @@ package dev.mure.cli;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.process.CommandFailure;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.Interrupts;
+import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.RandomIds;
-import dev.mure.cli.process.ReaderGone;
+import dev.mure.cli.process.BrokenPipeException;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.StandardStream;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.WrongUsage;
-import dev.mure.docker.NearestName;
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.docker.NameSuggestion;
 import dev.mure.features.MureVersion;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,19 +29,19 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The command line. */
 public final class Mure {
-    private final Environment environment;
+    private final CliEnvironment environment;
 
-    public Mure(Environment environment) {
+    public Mure(CliEnvironment environment) {
         this.environment = environment;
     }
 
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] arguments) {
-        Environment environment =
-                new Environment(System.in, StandardStream.out(), StandardStream.err(), System.getenv(),
+        CliEnvironment environment =
+                new CliEnvironment(System.in, StandardStream.out(), StandardStream.err(), System.getenv(),
                         TimeSource.SYSTEM,
                         RandomIds.UUIDS,
-                        Screen.OF_THIS_PROCESS, Interrupts.OF_THIS_PROCESS);
+                        Screen.OF_THIS_PROCESS, InterruptHooks.OF_THIS_PROCESS);
         ExitCode exitCode = new Mure(environment).run(arguments);
         if (exitCode == ExitCode.OK) {
             // Not System.exit: a training run for the AOT cache has to end by itself.
@@ -58,10 +58,10 @@ public final class Mure {
             environment.out().flush();
             environment.err().flush();
             return exitCode;
-        } catch (ReaderGone e) {
+        } catch (BrokenPipeException e) {
             // What it came for it has.
             return exitCode;
-        } catch (CommandFailure e) {
+        } catch (CommandException e) {
             say(e, "");
             return e.exitCode();
         }
@@ -78,9 +78,9 @@ public final class Mure {
         CommandTree tree = CommandTree.forArguments(arguments);
         CommandSpec place = tree.root().getCommandSpec();
         try {
-            if (!arguments.isEmpty() && OtherProgram.named(arguments.getFirst()) != null
+            if (!arguments.isEmpty() && DaemonCommand.named(arguments.getFirst()) != null
                     && !arguments.contains("--help")) {
-                throw new WrongUsage(
+                throw new UsageErrors(
                         "'" + arguments.getFirst() + "' is another program: start it with the launcher bin/mure");
             }
             ParseResult root = tree.root().parseArgs(arguments.toArray(new String[0]));
@@ -91,10 +91,10 @@ public final class Mure {
             place = leaf.commandSpec();
             return run(tree.command(), root, leaf);
         } catch (ParameterException e) {
-            return report(new WrongUsage(words(e)), e.getCommandLine().getCommandSpec());
-        } catch (CommandFailure e) {
+            return report(new UsageErrors(words(e)), e.getCommandLine().getCommandSpec());
+        } catch (CommandException e) {
             return report(e, place);
-        } catch (ReaderGone e) {
+        } catch (BrokenPipeException e) {
             throw e;
         } catch (RuntimeException e) {
             environment.err().append("mure: this is a mistake in Mure, please report it: ");
@@ -118,10 +118,10 @@ public final class Mure {
     }
 
     /** One line, in which wrong usage says where to look. */
-    private ExitCode report(CommandFailure failure, CommandSpec place) {
+    private ExitCode report(CommandException failure, CommandSpec place) {
         try {
             environment.out().flush();
-        } catch (ReaderGone e) {
+        } catch (BrokenPipeException e) {
             // Who reads the errors may be somebody else.
         }
         say(failure, failure.exitCode() == ExitCode.WRONG_USAGE
@@ -130,11 +130,11 @@ public final class Mure {
         return failure.exitCode();
     }
 
-    private void say(CommandFailure failure, String advice) {
+    private void say(CommandException failure, String advice) {
         try {
             environment.err().append("mure: ").append(failure.getMessage().replace('\n', ' ').strip()).append(advice)
                     .append('\n').flush();
-        } catch (ReaderGone e) {
+        } catch (BrokenPipeException e) {
             // The exit code tells as well.
         }
     }
@@ -166,7 +166,7 @@ public final class Mure {
         if (place.getSubcommands().isEmpty()) {
             return "unexpected argument \"" + first + "\"";
         }
-        String near = NearestName.of(first, place.getSubcommands().keySet());
+        String near = NameSuggestion.of(first, place.getSubcommands().keySet());
         return "unknown command '" + first + "'" + (near == null ? "" : " (did you mean '" + near + "'?)");
     }
 }

@@ -3,9 +3,9 @@ package dev.mure.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.fuzz.Fuzz;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -59,16 +59,16 @@ class CommandLineFuzzTest {
             "~service ~ls ~--quiet", "help ~service ~create");
 
     @TempDir
-    Path folder;
+    Path directory;
 
-    private FakeManager manager;
+    private StubHttpManager manager;
     private Map<String, String> variables;
 
     @BeforeEach
     void open() throws IOException {
-        manager = FakeManager.onUnixSocket(folder.resolve("s"));
-        variables = Map.of("MURE_HOST", manager.address(), "MURE_CONFIG", folder.resolve("config").toString(),
-                "MURE_DATA_DIR", folder.resolve("none").toString());
+        manager = StubHttpManager.onUnixSocket(directory.resolve("s"));
+        variables = Map.of("MURE_HOST", manager.address(), "MURE_CONFIG", directory.resolve("config").toString(),
+                "MURE_DATA_DIR", directory.resolve("none").toString());
     }
 
     @Test
@@ -102,7 +102,7 @@ class CommandLineFuzzTest {
     }
 
     private void assertAnswered(String... arguments) {
-        Run run = Run.of(variables, new FakeTime(), arguments);
+        CliRun run = CliRun.of(variables, new FakeTime(), arguments);
         assertThat(run.exitCode()).as("%s: %s", List.of(arguments), run.err()).isNotEqualTo(ExitCode.BUG);
         if (run.exitCode() != ExitCode.OK) {
             assertThat(run.err().lines().filter(line -> line.startsWith("\tat "))).as(run.err()).isEmpty();
@@ -113,7 +113,7 @@ class CommandLineFuzzTest {
     /** As it lies in the user's folder, or came from somebody else. */
     @Test
     void contextFiles() throws IOException {
-        Path certificate = Files.writeString(folder.resolve("pem"), """
+        Path certificate = Files.writeString(directory.resolve("pem"), """
                 -----BEGIN PRIVATE KEY-----
                 AAAA
                 -----END PRIVATE KEY-----
@@ -124,11 +124,11 @@ class CommandLineFuzzTest {
                 AAAC
                 -----END CERTIFICATE-----
                 """);
-        assertThat(Run.of(variables, new FakeTime(), "context", "create", "good", "--host", "tcp://h:1", "--cert",
+        assertThat(CliRun.of(variables, new FakeTime(), "context", "create", "good", "--host", "tcp://h:1", "--cert",
                 certificate.toString()).exitCode()).isEqualTo(ExitCode.OK);
-        String good = Run.of(variables, new FakeTime(), "context", "export", "good", "-").out();
-        Path file = folder.resolve("config/contexts/good.json");
-        Path imported = folder.resolve("imported");
+        String good = CliRun.of(variables, new FakeTime(), "context", "export", "good", "-").out();
+        Path file = directory.resolve("config/contexts/good.json");
+        Path imported = directory.resolve("imported");
         Fuzz.refusing().texts(List.of(good), Fuzz.runs() / 4, text -> {
             Files.write(file, text.getBytes(StandardCharsets.UTF_8));
             assertAnswered("context", "ls");

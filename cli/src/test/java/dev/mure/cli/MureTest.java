@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.GetClusterResponse;
@@ -34,13 +34,13 @@ class MureTest extends TestWithManager {
         "manager --init|'manager' is another program: start it with the launcher bin/mure; see 'mure --help'"
     })
     void tellsWrongUsageInOneLine(String arguments, String message) {
-        assertThat(mure(arguments.split(" "))).isEqualTo(new Run(ExitCode.WRONG_USAGE, "", "mure: " + message + "\n"));
+        assertThat(mure(arguments.split(" "))).isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "\n"));
         assertThat(manager.requests()).isEmpty();
     }
 
     @Test
     void listsAllCommands() {
-        Run help = mure("--help");
+        CliRun help = mure("--help");
 
         assertThat(help.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(help.out()).startsWith("Usage: mure [--host ADDRESS | --context NAME] COMMAND\n")
@@ -72,7 +72,7 @@ class MureTest extends TestWithManager {
         "demo --help|Usage: mure demo [OPTIONS]"
     })
     void printsHelp(String arguments, String firstLine) {
-        Run help = mure(arguments.split(" "));
+        CliRun help = mure(arguments.split(" "));
 
         assertThat(help.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(help.out()).startsWith(firstLine + "\n");
@@ -82,9 +82,9 @@ class MureTest extends TestWithManager {
 
     @Test
     void saysInOneLineThatNoManagerIsThere() {
-        Run run = Run.of(Map.of("MURE_DATA_DIR", folder.toString() + "/none"), new FakeTime(), "service", "ls");
+        CliRun run = CliRun.of(Map.of("MURE_DATA_DIR", directory.toString() + "/none"), new FakeTime(), "service", "ls");
 
-        assertThat(run).isEqualTo(new Run(ExitCode.UNREACHABLE, "", "mure: cannot reach a manager at unix://" + folder
+        assertThat(run).isEqualTo(new CliRun(ExitCode.UNREACHABLE, "", "mure: cannot reach a manager at unix://" + directory
                 + "/none/mure.sock: no such socket; start one with 'mure manager --init' or name another with --host\n"));
     }
 
@@ -93,8 +93,8 @@ class MureTest extends TestWithManager {
         manager.answer("GetCluster",
                 GetClusterResponse.newBuilder().setCluster(Cluster.newBuilder().setId("c1")).setLeaderId("n1").build());
 
-        Run run = Run.of(Map.of("MURE_HOST", "unix:///wrong"), new FakeTime(), "--host",
-                "unix://" + folder.resolve("none"), "-H",
+        CliRun run = CliRun.of(Map.of("MURE_HOST", "unix:///wrong"), new FakeTime(), "--host",
+                "unix://" + directory.resolve("none"), "-H",
                 manager.address(), "version");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
@@ -104,13 +104,13 @@ class MureTest extends TestWithManager {
 
     @Test
     void printsItsVersionWithoutAManager() {
-        assertThat(Run.of(Map.of(), new FakeTime(), "--version").out()).matches("mure .+\n");
+        assertThat(CliRun.of(Map.of(), new FakeTime(), "--version").out()).matches("mure .+\n");
         assertThat(manager.requests()).isEmpty();
     }
 
     @Test
     void endsInOneLineWhenTheVersionsClusterIsNotThere() {
-        Run run = Run.of(Map.of("MURE_HOST", "unix:///none"), new FakeTime(), "version");
+        CliRun run = CliRun.of(Map.of("MURE_HOST", "unix:///none"), new FakeTime(), "version");
 
         assertThat(run.out()).startsWith("Client:\n");
         assertThat(run.err()).startsWith("mure: cannot reach a manager").containsOnlyOnce("\n");
@@ -140,7 +140,7 @@ class MureTest extends TestWithManager {
                 "HTTP/1.1 200 OK\r\nContent-Type: application/proto\r\nContent-Length: 2\r\n\r\n\n\u0005".getBytes(
                         java.nio.charset.StandardCharsets.ISO_8859_1)));
 
-        Run run = mure("service", "ls");
+        CliRun run = mure("service", "ls");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.BUG);
         assertThat(run.err()).startsWith("mure: the answer to ListServices can't be read: ").containsOnlyOnce("\n");

@@ -23,7 +23,7 @@ class SourceTreeTest {
     private static final Instant PAST = Instant.parse("2020-01-01T00:00:00Z");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path tree;
     private Path source;
@@ -31,13 +31,13 @@ class SourceTreeTest {
     /** A tree whose Maven notes that it was called, and lays out a distribution that says what it was started with. */
     @BeforeEach
     void makeTree() throws IOException {
-        tree = folder.resolve("tree");
+        tree = directory.resolve("tree");
         source = write(tree.resolve("cli/src/main/java/Mure.java"), "class Mure {}");
         write(tree.resolve("pom.xml"), "<project/>");
         write(tree.resolve("cli/pom.xml"), "<project/>");
         program(tree.resolve("cli/src/main/dist/bin/mure"), "echo /a/jdk");
         Files.copy(Path.of("../mure"), tree.resolve("mure"), StandardCopyOption.COPY_ATTRIBUTES);
-        program(folder.resolve("bin/mvn"), """
+        program(directory.resolve("bin/mvn"), """
                 for pom; do case $pom in */pom.xml) dist=${pom%/*}/cli/target/mure ;; esac; done
                 rm -rf "$dist"
                 mkdir -p "$dist/bin" "$dist/lib"
@@ -49,8 +49,8 @@ class SourceTreeTest {
 
     @Test
     void runsThroughLinks() throws Exception {
-        Path link = Files.createSymbolicLink(folder.resolve("mure"), tree.resolve("mure"));
-        Path linkToLink = Files.createSymbolicLink(folder.resolve("m"), Path.of("mure"));
+        Path link = Files.createSymbolicLink(directory.resolve("mure"), tree.resolve("mure"));
+        Path linkToLink = Files.createSymbolicLink(directory.resolve("m"), Path.of("mure"));
 
         assertThat(run(link)).endsWith("runs node ls\n");
         assertThat(run(linkToLink)).isEqualTo("runs node ls\n");
@@ -75,7 +75,7 @@ class SourceTreeTest {
     void copiedTreeIsNotBuiltAgain() throws Exception {
         run(tree.resolve("mure"));
         run(tree.resolve("mure"));
-        Path copy = folder.resolve("copy");
+        Path copy = directory.resolve("copy");
         copy(tree, copy);
         // A copy gets new times, in any order.
         Files.setLastModifiedTime(copy.resolve("cli/target/mure/lib/build"), FileTime.from(PAST));
@@ -99,12 +99,12 @@ class SourceTreeTest {
     }
 
     private String run(Path mure) throws IOException, InterruptedException {
-        Path output = folder.resolve("output");
+        Path output = directory.resolve("output");
         ProcessBuilder builder = new ProcessBuilder(List.of(mure.toString(), "node", "ls"))
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
-        builder.environment().merge("PATH", folder.resolve("bin").toString(), (path, bin) -> bin + ":" + path);
+        builder.environment().merge("PATH", directory.resolve("bin").toString(), (path, bin) -> bin + ":" + path);
         Process process = builder.start();
         try {
             assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();

@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Calls that go on with the next manager. What may be repeated, and how, the schema says. */
-record Failover(Managers managers, Duration patience, boolean repeats) {
+record Failover(Managers managers, Duration timeout, boolean repeats) {
 
     /** After so long a watch moves on: a manager that is cut off from the others is as quiet as a cluster in which nothing happens. */
     private static final Duration QUIET = Duration.ofSeconds(10);
@@ -53,7 +53,7 @@ record Failover(Managers managers, Duration patience, boolean repeats) {
                     + " is about one manager, and this client knows several: make one that knows only that one")
                     .asRuntimeException();
         }
-        Deadline deadline = end.minimum(in(patience));
+        Deadline deadline = end.minimum(in(timeout));
         Q first = repeats ? withId(request, Failover::name) : request;
         Q again = repeats ? withId(first, id -> date(id, deadline)) : request;
         Tries tries = new Tries(managers, deadline, repeats && !(aboutOne && changes));
@@ -143,7 +143,7 @@ record Failover(Managers managers, Duration patience, boolean repeats) {
     }
 
     private <Q, R> Opened<R> open(MethodDescriptor<Q, R> method, Q request, Manager first, Deadline end) {
-        Deadline deadline = in(patience);
+        Deadline deadline = in(timeout);
         Status inVain =
                 end.isBefore(deadline) ? Status.DEADLINE_EXCEEDED.withDescription("no answer in time") : NOBODY;
         return new Tries(managers, deadline.minimum(end), repeats).untilAnswered(first, inVain, (manager, until) -> {

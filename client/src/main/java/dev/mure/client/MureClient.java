@@ -48,7 +48,7 @@ import java.util.function.UnaryOperator;
  */
 public final class MureClient implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final Failover failover;
 
@@ -57,7 +57,7 @@ public final class MureClient implements AutoCloseable {
     }
 
     static MureClient of(List<? extends Manager> managers) {
-        return new MureClient(new Failover(new Managers(managers), PATIENCE, true));
+        return new MureClient(new Failover(new Managers(managers), TIMEOUT, true));
     }
 
     /**
@@ -81,11 +81,11 @@ public final class MureClient implements AutoCloseable {
     }
 
     /** The same client, looking so long for a manager that answers; a minute otherwise. Closing either closes both. */
-    public MureClient withPatience(Duration patience) {
-        if (patience.isNegative() || patience.isZero()) {
-            throw new IllegalArgumentException("patience: " + patience + " (expected: more than 0)");
+    public MureClient withPatience(Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw new IllegalArgumentException("patience: " + timeout + " (expected: more than 0)");
         }
-        return new MureClient(new Failover(failover.managers(), patience, failover.repeats()));
+        return new MureClient(new Failover(failover.managers(), timeout, failover.repeats()));
     }
 
     /**
@@ -93,7 +93,7 @@ public final class MureClient implements AutoCloseable {
      * answer of the manager has an {@link IOException} as its cause. Closing either closes both.
      */
     public MureClient withoutRepeats() {
-        return new MureClient(new Failover(failover.managers(), failover.patience(), false));
+        return new MureClient(new Failover(failover.managers(), failover.timeout(), false));
     }
 
     /** Every method of the API. Request ids are filled in. */

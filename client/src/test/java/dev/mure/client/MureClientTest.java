@@ -210,8 +210,8 @@ class MureClientTest {
     }
 
     @Test
-    void givesUpOnASocketThatSaysNothing(@TempDir Path folder) throws IOException {
-        Path socket = folder.resolve("mure.sock");
+    void givesUpOnASocketThatSaysNothing(@TempDir Path directory) throws IOException {
+        Path socket = directory.resolve("mure.sock");
         try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             silent.bind(UnixDomainSocketAddress.of(socket));
 
@@ -221,8 +221,8 @@ class MureClientTest {
     }
 
     @Test
-    void saysWhatIsWrongWithACertificate(@TempDir Path folder) throws IOException {
-        Path file = folder.resolve("deploy.pem");
+    void saysWhatIsWrongWithACertificate(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("deploy.pem");
         assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost"))).hasMessageContaining("no such file");
         Files.writeString(file, "hello");
         assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost")))

@@ -26,13 +26,13 @@ class AotCacheIT {
     private static final Path LAUNCHER = Distribution.ofThisBuild().launcher();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     /** A service of the system has no home, and hardly any variables. */
     @ParameterizedTest
     @CsvSource({"cli,--version", "manager,manager --version", "agent,agent --version"})
     void everyProgramStartsFromItsCacheWithoutAHome(String program, String arguments) throws Exception {
-        Path output = folder.resolve("output");
+        Path output = directory.resolve("output");
         ProcessBuilder builder = new ProcessBuilder((LAUNCHER + " " + arguments).split(" "))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
@@ -160,7 +160,7 @@ class AutolockIT {
     }
 
     private static void awaitLocked(LocalCluster cluster, ManagerNode manager) {
-        Commands.awaiting(manager.name() + " says that it is locked").untilAsserted(() -> {
+        CommandWaits.awaiting(manager.name() + " says that it is locked").untilAsserted(() -> {
             CliResult refused = cluster.cli(manager.host()).run("node", "ls");
             assertThat(refused.exitCode()).as("%s", refused).isNotZero();
             assertThat(refused.err()).isEqualTo("mure: " + LOCKED + "\n");

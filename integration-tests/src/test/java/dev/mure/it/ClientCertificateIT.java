@@ -28,12 +28,12 @@ class ClientCertificateIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(2, 1));
 
-    private static TestFolder folder;
+    private static TestFolder directory;
     private static String address;
 
     @BeforeAll
     static void openATcpDoorAtOneThatFollows() throws IOException {
-        folder = TestFolder.create();
+        directory = TestFolder.create();
         LocalCluster cluster = SHARED.get();
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -47,15 +47,15 @@ class ClientCertificateIT {
     }
 
     @AfterAll
-    static void removeTheFolder() {
-        folder.close();
+    static void removeTheDirectory() {
+        directory.close();
     }
 
     /** Somebody on another machine, who has been given a certificate and has made a context with it. */
     private static MureCli operator(String name, String role) {
-        Path file = folder.path().resolve(name + ".pem");
+        Path file = directory.path().resolve(name + ".pem");
         SHARED.get().cli().run("swarm", "client-certificate", "--role", role, "-o", file.toString(), name).succeeded();
-        MureCli cli = SHARED.get().cli("").with("MURE_CONFIG", folder.path().resolve(name).toString());
+        MureCli cli = SHARED.get().cli("").with("MURE_CONFIG", directory.path().resolve(name).toString());
         cli.run("context", "create", "remote", "--host", address, "--cert", file.toString()).succeeded();
         cli.run("context", "use", "remote").succeeded();
         return cli;
@@ -123,12 +123,12 @@ class ClientCertificateIT {
 
     @Test
     void withoutACertificateOfTheClusterNobodyGetsIn() {
-        MureCli stranger = SHARED.get().cli("").with("MURE_CONFIG", folder.path().resolve("stranger").toString());
+        MureCli stranger = SHARED.get().cli("").with("MURE_CONFIG", directory.path().resolve("stranger").toString());
         assertThat(stranger.run("--host", address, "service", "ls").err())
                 .startsWith("mure: tcp:// needs a client certificate: set MURE_CERT");
         try (LocalCluster other = LocalCluster.start(ClusterShape.of(1, 0),
                 new AgentRuntime.Processes())) {
-            Path file = folder.path().resolve("eve.pem");
+            Path file = directory.path().resolve("eve.pem");
             other.cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "eve").succeeded();
             assertRefused(stranger.with("MURE_CERT", file.toString()).run("--host", address, "service", "ls"),
                     address + " is no manager of the cluster that the CA of " + file + " stands for");

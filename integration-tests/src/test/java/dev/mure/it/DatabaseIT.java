@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineContainer;
 import dev.mure.lab.AgentRuntime;
@@ -98,9 +98,9 @@ class DatabaseIT {
                 .isEqualTo("db@" + running().getTask().getNodeId());
         assertThat(engine.api().file(running.getFirst().id(), "/etc/hostname")).isEqualTo("db-1\n");
 
-        Path folder = Files.createDirectory(engine.socket().resolveSibling("folder"));
+        Path directory = Files.createDirectory(engine.socket().resolveSibling("folder"));
         mure.run("service", "create", "--name", "bound", "--constraint", "node.hostname==" + home, "--mount",
-                "type=bind,source=" + folder + ",target=/data", "redis:3.0.6", "/usr/bin/redis-server", "--port", "0",
+                "type=bind,source=" + directory + ",target=/data", "redis:3.0.6", "/usr/bin/redis-server", "--port", "0",
                 "--unixsocket", "/data/" + SOCKET).succeeded();
         waitsForItsNode(home);
         assertWhole(engine, home, "created", "updated", "leaderless");
@@ -112,7 +112,7 @@ class DatabaseIT {
         assertThat(mure.run("volume", "rm", "dbdata-1").err()).contains("volume dbdata-1 is in use by service db");
         mure.run("service", "rm", "db").succeeded();
         mure.run("volume", "rm", "dbdata-1").succeeded();
-        Commands.awaiting("the volume is gone").untilAsserted(() -> {
+        CommandWaits.awaiting("the volume is gone").untilAsserted(() -> {
             assertThat(mure.run("volume", "ls", "-q").succeeded()).isEmpty();
             assertThat(volume(engine)).doesNotExist();
         });
@@ -134,7 +134,7 @@ class DatabaseIT {
     private void waitsForItsNode(String home) {
         List<ContainerStatus> before = containers();
         cluster.agent(home).kill();
-        Commands.awaiting("it waits and says why").untilAsserted(
+        CommandWaits.awaiting("it waits and says why").untilAsserted(
                 () -> assertThat(mure.run("service", "ps", "--no-trunc", "--format", "{{.Error}}", "db").succeeded())
                         .containsPattern("its data \\(dbdata-1\\) is on " + home
                                 + ", down since [^;]*; 'mure volume release dbdata-1' lets it start empty elsewhere"));

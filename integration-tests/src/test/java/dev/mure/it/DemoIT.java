@@ -27,7 +27,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 class DemoIT {
 
     private static final Duration LIMIT = Duration.ofMinutes(5);
-    private static final Pattern FOLDER = Pattern.compile("(/[^\0]*/mure-lab-demo-[^/\0]+)/");
+    private static final Pattern DIRECTORY = Pattern.compile("(/[^\0]*/mure-lab-demo-[^/\0]+)/");
 
     /** All that the demo starts inherits it, except the tasks, which mention the demo's folder. */
     private final String mark = "demo-" + UUID.randomUUID();
@@ -42,19 +42,19 @@ class DemoIT {
     @Test
     void tellsItsStoryAndLosesNoRequest() {
         RunningCli demo = mure.start("demo");
-        Path folder = awaitFolder();
+        Path directory = awaitDirectory();
         CliResult result = demo.await(LIMIT);
 
         assertThat(result.exitCode()).as("exit code of %s", result).isZero();
         assertThat(result.out()).containsSubsequence("converged", " \\_ ", "Killed m", "update paused due to failure",
                 "The password is swordfish", "The password is tuna", "all were answered");
-        assertNothingIsLeft(folder);
+        assertNothingIsLeft(directory);
     }
 
     @Test
     void keepsALabThatItsLastLinesBreakAndStop() {
         RunningCli demo = mure.start("demo", "--quick", "--keep");
-        Path folder = awaitFolder();
+        Path directory = awaitDirectory();
         String said = demo.await(LIMIT).succeeded();
         List<String> advised = said.substring(said.indexOf("The lab goes on")).lines()
                 .filter(line -> line.startsWith("    ")).toList();
@@ -67,41 +67,41 @@ class DemoIT {
         }
 
         assertThat(typed.succeeded()).containsSubsequence("web:4", "Killed m", "stopped and removed");
-        await().atMost(LIMIT).untilAsserted(() -> assertNothingIsLeft(folder));
+        await().atMost(LIMIT).untilAsserted(() -> assertNothingIsLeft(directory));
     }
 
     @Test
     void cleansUpAfterCtrlC() {
         RunningCli demo = mure.start("demo");
-        Path folder = awaitFolder();
+        Path directory = awaitDirectory();
         await("a task runs").atMost(LIMIT).pollInterval(Duration.ofMillis(100))
-                .until(() -> SystemProcess.all().stream().anyMatch(process -> isTask(process, folder)));
+                .until(() -> SystemProcess.all().stream().anyMatch(process -> isTask(process, directory)));
         demo.interrupt();
         CliResult result = demo.await(LIMIT);
 
         assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(130);
-        assertNothingIsLeft(folder);
+        assertNothingIsLeft(directory);
     }
 
-    private static boolean isTask(SystemProcess process, Path folder) {
-        return !process.variable("MURE_TASK_ID").isEmpty() && process.mentions(folder + "/");
+    private static boolean isTask(SystemProcess process, Path directory) {
+        return !process.variable("MURE_TASK_ID").isEmpty() && process.mentions(directory + "/");
     }
 
-    private Path awaitFolder() {
+    private Path awaitDirectory() {
         return await("the demo starts managers").atMost(LIMIT).pollInterval(Duration.ofMillis(100))
-                .until(this::folder, Optional::isPresent).orElseThrow();
+                .until(this::directory, Optional::isPresent).orElseThrow();
     }
 
-    private Optional<Path> folder() {
+    private Optional<Path> directory() {
         return SystemProcess.all().stream().filter(process -> process.mentions(mark))
-                .map(process -> FOLDER.matcher(process.commandLine())).filter(Matcher::find)
+                .map(process -> DIRECTORY.matcher(process.commandLine())).filter(Matcher::find)
                 .map(found -> Path.of(found.group(1))).findFirst();
     }
 
-    private void assertNothingIsLeft(Path folder) {
+    private void assertNothingIsLeft(Path directory) {
         List<SystemProcess> left = SystemProcess.all().stream()
-                .filter(process -> process.mentions(mark) || process.mentions(folder + "/")).toList();
+                .filter(process -> process.mentions(mark) || process.mentions(directory + "/")).toList();
         assertThat(left).as("processes of the demo").isEmpty();
-        assertThat(Files.exists(folder)).as("%s is there", folder).isFalse();
+        assertThat(Files.exists(directory)).as("%s is there", directory).isFalse();
     }
 }

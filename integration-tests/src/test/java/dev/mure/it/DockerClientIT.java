@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.cluster.ThirdParty;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
@@ -27,7 +27,7 @@ class DockerClientIT {
     static final SharedCluster SHARED = SharedCluster.handedOn();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @BeforeAll
     static void needsTheCommand() {
@@ -124,7 +124,7 @@ class DockerClientIT {
         docker.type("docker service create --detach --mode global --name counter counting:1").succeeded();
         new ObservedService(SHARED.get(), "counter").awaitRunning(1, 3);
         String logs = "docker service logs --tail 1 counter";
-        Commands.awaiting("all have counted")
+        CommandWaits.awaiting("all have counted")
                 .untilAsserted(() -> assertThat(docker.type(logs).out()).contains("@m1", "@a1", "@a2"));
 
         SHARED.get().agent("a1").kill();
@@ -154,8 +154,8 @@ class DockerClientIT {
     @Test
     void deploysAStackAndChangesOnlyWhoHasAnotherConfig() throws Exception {
         MureCli docker = docker();
-        Path file = folder.resolve("stack.yml");
-        Path config = folder.resolve("app.cfg");
+        Path file = directory.resolve("stack.yml");
+        Path config = directory.resolve("app.cfg");
         Files.writeString(config, "one");
         Files.writeString(file, """
                 version: "3.8"

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.docker.DockerEngine;
-import dev.mure.it.docker.MachineImages;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -82,7 +82,7 @@ class DockerSocketIT {
         if (DockerEngine.usesContainerdStore()) {
             assertThat(docker.type("docker info").succeeded()).contains("io.containerd.snapshotter");
         }
-        MachineImages.makeBusybox(ENGINE.get().api());
+        HostImages.makeBusybox(ENGINE.get().api());
         MureProcess manager = SHARED.get().awaitLeader().process();
         manager.pause();
         try {

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mure.it.cluster.Commands;
-import dev.mure.it.docker.MachineImages;
-import dev.mure.it.golden.Exchange;
+import dev.mure.it.cluster.CommandWaits;
+import dev.mure.it.docker.HostImages;
+import dev.mure.it.golden.RecordedCommand;
 import dev.mure.it.golden.GoldenText;
 import dev.mure.it.golden.SwarmTranscript;
 import dev.mure.it.traffic.EngineHosts;
@@ -60,14 +60,14 @@ class DockerTranscriptIT {
     private final MureCli docker = at(cluster.manager("m1").dataDir().resolve("docker.sock"));
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @BeforeAll
     static void startAgents() {
         assumeTrue(SHARED.get().cli().type("docker --version").out().startsWith("Docker version 28."),
                 "other clients than 28, which was recorded, have other words");
         for (String node : NODES) {
-            MachineImages.makeBusybox(HOSTS.engine(node).api());
+            HostImages.makeBusybox(HOSTS.engine(node).api());
             HOSTS.shareMounts(node);
             SHARED.get().join(node);
         }
@@ -134,12 +134,12 @@ class DockerTranscriptIT {
     @Test
     @Order(3)
     void answersAsTheRecordedSwarmDid() throws IOException {
-        Files.writeString(folder.resolve("f.txt"), "hello\n");
+        Files.writeString(directory.resolve("f.txt"), "hello\n");
         assertThat(TRANSCRIPT.exchanges()).hasSize(75);
-        for (Exchange recorded : TRANSCRIPT.exchanges()) {
+        for (RecordedCommand recorded : TRANSCRIPT.exchanges()) {
             prepare(recorded);
             if (recorded.onlyLooks()) {
-                Commands.awaiting(recorded.command()).untilAsserted(() -> compare(recorded));
+                CommandWaits.awaiting(recorded.command()).untilAsserted(() -> compare(recorded));
             } else {
                 compare(recorded);
             }
@@ -149,15 +149,15 @@ class DockerTranscriptIT {
     }
 
     /** What was done or waited for between the recorded commands. */
-    private void prepare(Exchange next) throws IOException {
+    private void prepare(RecordedCommand next) throws IOException {
         if (next.is("service (scale|update|rollback) .*redis(=5)?|service inspect redis --format .*")) {
             await("redis has come to rest").atMost(LocalCluster.SETTLE_LIMIT)
                     .until(() -> cluster.control().service("redis"), DockerTranscriptIT::rests);
         } else if (next.is("service ps --no-trunc redis")) {
-            Commands.awaiting("its first revision is one to go back to").untilAsserted(
+            CommandWaits.awaiting("its first revision is one to go back to").untilAsserted(
                     () -> assertThat(cluster.cli().run("service", "history", "redis").out()).contains("stable"));
         } else if (next.is("stack deploy .*")) {
-            Path file = folder.resolve("stack.yml");
+            Path file = directory.resolve("stack.yml");
             Files.writeString(file, Files.exists(file) ? STACK.replace("3.0.6", "3.0.7") : STACK);
         }
     }
@@ -170,14 +170,14 @@ class DockerTranscriptIT {
         };
     }
 
-    private void compare(Exchange recorded) {
-        Exchange typed = type(docker, recorded.command());
+    private void compare(RecordedCommand recorded) {
+        RecordedCommand typed = type(docker, recorded.command());
         assertThat(typed.masked()).as("$ %s%n%s", typed.command(), typed.output())
                 .isEqualTo(TRANSCRIPT.expected(onThisMachine(recorded)));
     }
 
     /** What the recorded engine said of itself and its machine is replaced by what this one says when it is asked directly. */
-    private Exchange onThisMachine(Exchange recorded) {
+    private RecordedCommand onThisMachine(RecordedCommand recorded) {
         if (!recorded.is("version|info")) {
             return recorded;
         }
@@ -188,10 +188,10 @@ class DockerTranscriptIT {
         return recorded.with(swarm.find() ? SWARM_IN_INFO.matcher(own).replaceFirst(swarm.group()) : own);
     }
 
-    private Exchange type(MureCli user, String command) {
+    private RecordedCommand type(MureCli user, String command) {
         // Commands were recorded without their quotes.
-        CliResult result = user.type("cd " + folder + " && " + command.replaceAll("\\{\\{.*}}", "'$0'") + " 2>&1");
-        return new Exchange(command, result.out(), result.exitCode());
+        CliResult result = user.type("cd " + directory + " && " + command.replaceAll("\\{\\{.*}}", "'$0'") + " 2>&1");
+        return new RecordedCommand(command, result.out(), result.exitCode());
     }
 
     @Test

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
@@ -59,7 +59,7 @@ class EncryptedStorageIT {
         ManagerNode replaced = cluster.follower();
         replaced.process().kill();
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
-        Commands.awaiting("the others miss it").untilAsserted(
+        CommandWaits.awaiting("the others miss it").untilAsserted(
                 () -> cluster.cli().run("node", "rm", "--force", replaced.name()).succeeded());
         cluster.forget(replaced);
         ManagerNode fresh = cluster.addManager("--join", cluster.awaitLeader().address());
@@ -135,14 +135,14 @@ class EncryptedStorageIT {
     }
 
     /** All regular files below a folder with their bytes as characters. */
-    private static Map<Path, String> files(Path folder) {
-        try (Stream<Path> all = Files.walk(folder)) {
+    private static Map<Path, String> files(Path directory) {
+        try (Stream<Path> all = Files.walk(directory)) {
             Map<Path, String> files = new HashMap<>();
             all.filter(Files::isRegularFile)
                     .forEach(file -> content(file).ifPresent(content -> files.put(file, content)));
             return files;
         } catch (IOException | UncheckedIOException e) {
-            throw new AssertionError("the files in " + folder + " can't be listed", e);
+            throw new AssertionError("the files in " + directory + " can't be listed", e);
         }
     }
 

@@ -2,7 +2,7 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
@@ -36,7 +36,7 @@ class ExplainIT {
     }
 
     private void explained(String subject, String... words) {
-        Commands.awaiting(subject)
+        CommandWaits.awaiting(subject)
                 .untilAsserted(() -> assertThat(mure.run("explain", subject).succeeded()).contains(words));
     }
 
@@ -61,7 +61,7 @@ class ExplainIT {
         explained("missing", "exec: \"no-such-program\": executable file not found", "--entrypoint COMMAND missing");
         explained("door4", "port 18080 is held by door", "published=18081");
         // The task that crashes runs for a moment at each restart.
-        Commands.awaiting("all causes at once")
+        CommandWaits.awaiting("all causes at once")
                 .untilAsserted(() -> assertThat(mure.run("explain", "--format", "{{.Cause}}").succeeded().lines())
                         .contains("image-missing", "program-ended", "no-cpus", "constraint-not-met", "command-missing",
                                 "port-taken"));
@@ -91,7 +91,7 @@ class ExplainIT {
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
         others.forEach(other -> other.process().kill());
         MureCli left = cluster.cli(survivor.host());
-        Commands.awaiting("the survivor knows")
+        CommandWaits.awaiting("the survivor knows")
                 .untilAsserted(() -> assertThat(left.run("explain").succeeded())
                         .startsWith("cluster: 2 of 3 managers are unreachable: ")
                         .contains("next step: start the missing managers again"));

@@ -28,16 +28,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FirstStepsIT {
 
     private final List<MureProcess> running = new ArrayList<>();
-    private TestFolder folder;
+    private TestFolder directory;
     private NamespaceNetwork network;
     private Path hosts;
 
     @BeforeEach
     void makeMachines() throws IOException {
         assumeTrue(NamespaceNetwork.isPossible(), "hosts of their own need root and iproute2");
-        folder = TestFolder.create();
+        directory = TestFolder.create();
         network = NamespaceNetwork.create();
-        hosts = Files.writeString(folder.path().resolve("hosts"),
+        hosts = Files.writeString(directory.path().resolve("hosts"),
                 "127.0.0.1 localhost\n" + network.host("first").address() + " mure_manager\n");
     }
 
@@ -46,7 +46,7 @@ class FirstStepsIT {
         running.forEach(MureProcess::kill);
         if (network != null) {
             network.close();
-            folder.close();
+            directory.close();
         }
     }
 
@@ -85,18 +85,18 @@ class FirstStepsIT {
     }
 
     private String client(String... arguments) {
-        String socket = "unix://" + folder.folder("first").resolve("mure.sock");
-        return MureCli.withoutCluster(folder).run(Stream.concat(Stream.of("--host", socket), Stream.of(arguments))
+        String socket = "unix://" + directory.folder("first").resolve("mure.sock");
+        return MureCli.withoutCluster(directory).run(Stream.concat(Stream.of("--host", socket), Stream.of(arguments))
                 .toArray(String[]::new)).out();
     }
 
     private void start(String node, String arguments) {
         List<String> command = new ArrayList<>(List.of(arguments.strip().split(" ")));
-        command.addAll(List.of("--data-dir", folder.folder(node).toString()));
+        command.addAll(List.of("--data-dir", directory.folder(node).toString()));
         if (!command.contains("--name") && arguments.contains("--")) {
             command.addAll(List.of("--name", node));
         }
-        MureProcess process = MureProcess.on(network.host(node), node, command, hosts, folder);
+        MureProcess process = MureProcess.on(network.host(node), node, command, hosts, directory);
         running.add(process);
         process.start();
     }

@@ -114,7 +114,7 @@ class ImageChecksIT {
     }
 
     private static MureCli user() {
-        return SHARED.get().cli().with("DOCKER_CONFIG", registry.userFolder())
+        return SHARED.get().cli().with("DOCKER_CONFIG", registry.userDirectory())
                 .with("DOCKER_HOST", "unix://" + SHARED.get().awaitLeader().dataDir().resolve("mure.sock"));
     }
 

@@ -21,11 +21,11 @@ class JdkReplacedIT {
 
     private static final Path LAUNCHER = Distribution.ofThisBuild().launcher();
 
-    private final TestFolder folder = TestFolder.create();
+    private final TestFolder directory = TestFolder.create();
 
     @AfterEach
-    void deleteFolder() {
-        folder.close();
+    void deleteDirectory() {
+        directory.close();
     }
 
     /** It has no token and so ends by itself; but before that it tries out what it starts processes with. */
@@ -36,10 +36,10 @@ class JdkReplacedIT {
         Files.delete(helper);
         Files.writeString(helper, "#!/bin/sh\nexit 1\n");
         Files.setAttribute(helper, "unix:mode", 0755);
-        Path output = folder.path().resolve("output");
+        Path output = directory.path().resolve("output");
         try (ServerSocket nobody = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             ProcessBuilder agent = new ProcessBuilder(LAUNCHER.toString(), "agent",
-                    "--runtime", "process", "--data-dir", folder.folder("data").toString(), "--join",
+                    "--runtime", "process", "--data-dir", directory.folder("data").toString(), "--join",
                     "127.0.0.1:" + nobody.getLocalPort()).redirectErrorStream(true).redirectOutput(output.toFile());
             agent.environment().put("MURE_JAVA_HOME", jdk.toString());
             agent.environment().remove("MURE_JOIN_TOKEN");
@@ -54,7 +54,7 @@ class JdkReplacedIT {
     /** Mostly links. A JVM takes the folder for its home in which its own library really lies. */
     private Path copyOfJdk() throws IOException {
         Path original = Path.of(System.getProperty("java.home"));
-        Path copy = folder.folder("jdk");
+        Path copy = directory.folder("jdk");
         for (Path part : List.of(Path.of(""), Path.of("bin"), Path.of("lib"), Path.of("lib/server"))) {
             Files.createDirectories(copy.resolve(part));
             try (DirectoryStream<Path> files = Files.newDirectoryStream(original.resolve(part))) {

@@ -32,15 +32,15 @@ class JunitTestkitIT {
     @Test
     void killsCutsAndHealsAndLeavesOnlyTheLogsOfAFailure() throws Exception {
         String mark = UUID.randomUUID().toString();
-        try (TestFolder home = TestFolder.create(); OutsideProject project = new OutsideProject(home.path())) {
+        try (TestFolder home = TestFolder.create(); ExternalProject project = new ExternalProject(home.path())) {
             project.copy("fault-testing.md", "pom.xml", "src/test/java/DyingLeaderTest.java");
-            Files.writeString(project.folder().resolve("src/test/java/FailingTest.java"), FAILING);
+            Files.writeString(project.directory().resolve("src/test/java/FailingTest.java"), FAILING);
             project.export("MURE_IT_MARK", mark);
             project.export("MURE_JAVA_HOME", System.getProperty("java.home"));
 
             assertThat(project.exitCode(project.type("mvn -B -ntp test"))).isOne();
 
-            Path logs = project.folder().resolve("target/mure-logs");
+            Path logs = project.directory().resolve("target/mure-logs");
             assertThat(project.written()).contains("Tests run: 3, Failures: 1, Errors: 0, Skipped: 0", "on purpose",
                     logs.toString());
             assertThat(logs.resolve("FailingTest/fails/m1.log")).isNotEmptyFile();

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -36,7 +36,7 @@ class ManagersReplacedIT {
         String there = cluster.follower().address();
         dead.process().kill();
 
-        Commands.awaiting("the others miss it").untilAsserted(
+        CommandWaits.awaiting("the others miss it").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", dead.name()).succeeded())
                         .isEqualTo(dead.name() + "\n"));
         cluster.forget(dead);

@@ -41,10 +41,10 @@ class MureClientIT {
     static final SharedCluster SHARED = SharedCluster.handedOn();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path certificate() {
-        Path file = folder.resolve("deploy.pem");
+        Path file = directory.resolve("deploy.pem");
         SHARED.get().cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "deploy")
                 .succeeded();
         return file;

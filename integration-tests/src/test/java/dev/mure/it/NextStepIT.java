@@ -2,7 +2,7 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.Task;
@@ -49,7 +49,7 @@ class NextStepIT {
     private void advised(Trouble trouble) {
         String format = "{{.Cause}}|{{.Command}}";
         String start = trouble.cause() + '|';
-        String command = Commands.awaiting(trouble.cause())
+        String command = CommandWaits.awaiting(trouble.cause())
                 .until(() -> mure.run("explain", "--format", format, trouble.subject()).succeeded(),
                         said -> said.lines().anyMatch(line -> line.startsWith(start)))
                 .lines()
@@ -70,7 +70,7 @@ class NextStepIT {
     }
 
     private void allIsWell() {
-        Commands.awaiting("nothing is wrong any more")
+        CommandWaits.awaiting("nothing is wrong any more")
                 .untilAsserted(() -> assertThat(mure.run("explain").succeeded()).isEqualTo("all is as wanted\n"));
         typed("mure service rm $(mure service ls -q)");
     }
@@ -112,7 +112,7 @@ class NextStepIT {
         List<String> names = List.of("canary", "stage", "broken", "turned");
         names.forEach(name -> typed(QUICK + "--name " + name + " --replicas 2 redis:3.0.6"));
         names.forEach(name -> new ObservedService(cluster, name).awaitRunning(1, 2));
-        Commands.awaiting("all are stable").until(() -> names.stream()
+        CommandWaits.awaiting("all are stable").until(() -> names.stream()
                 .allMatch(name -> mure.run("service", "history", name).succeeded().contains("stable")));
         typed(UPDATE + "--update-canary 1 --image redis:3.0.7 canary",
                 UPDATE + "--update-pause-after 1 --image redis:3.0.7 stage",

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.mure.it.cluster.Figures;
+import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.http.HttpAnswer;
@@ -37,10 +37,10 @@ class ObservedIT {
         LocalCluster cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         await("one leads and the others are up to date").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
-            Figures leading = Figures.of(leader);
+            ScrapedMetrics leading = ScrapedMetrics.of(leader);
             double sessions = 0;
             for (ManagerNode manager : cluster.managers()) {
-                Figures figures = Figures.of(manager);
+                ScrapedMetrics figures = ScrapedMetrics.of(manager);
                 assertThat(figures.value(LEADER)).isEqualTo(manager.equals(leader) ? 1 : 0);
                 assertThat(figures.value(FOLLOWER)).isEqualTo(manager.equals(leader) ? 0 : 1);
                 assertThat(figures.value("mure_ready")).isEqualTo(1);
@@ -72,7 +72,7 @@ class ObservedIT {
             assertThat(health.get("ready").getAsBoolean()).isFalse();
             assertThat(health.get("reason").getAsString()).startsWith("2 of 3 managers are unreachable: ")
                     .contains(others.stream().map(ManagerNode::address).toList());
-            assertThat(Figures.of(survivor).value("mure_ready")).isZero();
+            assertThat(ScrapedMetrics.of(survivor).value("mure_ready")).isZero();
         });
         assertThat(get(survivor, "/health/live").status()).isEqualTo(200);
     }

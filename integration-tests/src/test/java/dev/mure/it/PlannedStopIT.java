@@ -20,7 +20,7 @@ class PlannedStopIT {
         ManagerNode leader = cluster.awaitLeader();
         int before = leader.process().log().length();
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "while-stopping")) {
-            UnrepeatedWrites underWay = UnrepeatedWrites.start(leader);
+            UnretriedWrites underWay = UnretriedWrites.start(leader);
             leader.process().terminate();
 
             String log = leader.process().log().substring(before);

@@ -61,7 +61,7 @@ class PrivateImageIT {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/app:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userFolder());
+        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory());
         MureCli other = cluster.cli().with("DOCKER_CONFIG", stranger.toString());
         String[] create = {"service", "create", "--name", "app", "--replicas", Integer.toString(REPLICAS),
             "--update-monitor", "1s", "--with-registry-auth", image};
@@ -104,7 +104,7 @@ class PrivateImageIT {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/seen:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli docker = cluster.cli().with("DOCKER_CONFIG", registry.userFolder())
+        MureCli docker = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory())
                 .with("DOCKER_HOST", "unix://" + cluster.follower().dataDir().resolve("mure.sock"));
         CliResult created = docker.type("docker service create --name seen --replicas 2 --update-monitor 1s"
                 + " --with-registry-auth " + image);
@@ -138,7 +138,7 @@ class PrivateImageIT {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/bare:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userFolder())
+        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory())
                 .with("DOCKER_HOST", "unix://" + cluster.follower().dataDir().resolve("mure.sock"));
         user.run("service", "create", "--name", "bare", "--with-registry-auth", image).succeeded();
         ObservedService bare = new ObservedService(cluster, "bare");
@@ -170,7 +170,7 @@ class PrivateImageIT {
     void aStackLooksItsTagsUpAnew() throws IOException {
         String image = registry.name() + "/team/store:latest";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli user = SHARED.get().cli().with("DOCKER_CONFIG", registry.userFolder()).piping("""
+        MureCli user = SHARED.get().cli().with("DOCKER_CONFIG", registry.userDirectory()).piping("""
                 services:
                   store:
                     image: %s
@@ -199,7 +199,7 @@ class PrivateImageIT {
         String image = registry.name() + "/team/calm:";
         registry.push(ENGINE.get(), "redis:3.0.6", image + 1);
         registry.push(ENGINE.get(), "redis:3.0.7", image + 2);
-        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userFolder());
+        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory());
         user.run("service", "create", "--name", "calm", "--replicas", "2", "--stop-grace-period", "1s",
                 "--update-monitor", "1s", "--with-registry-auth", image + 1).succeeded();
         ObservedService calm = new ObservedService(cluster, "calm");
@@ -237,7 +237,7 @@ class PrivateImageIT {
                     .succeeded();
             ObservedService late = new ObservedService(cluster, "late");
             late.awaitTask("one was refused", task -> task.getStatus().getError().contains("to the login of me"));
-            MureCli renewed = cluster.cli().with("DOCKER_CONFIG", registry.userFolder());
+            MureCli renewed = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory());
             renewed.run("service", "update", "--detach", "--with-registry-auth", "late").succeeded();
             late.awaitRunning(1, 2);
             List<Task> running = late.running(1);

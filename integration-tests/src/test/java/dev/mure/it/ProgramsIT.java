@@ -51,7 +51,7 @@ class ProgramsIT {
             .with(SteppedClock.isPossible() ? Set.of(ClusterShape.Equipment.CLOCK) : Set.of()));
 
     private final TestFolder home = TestFolder.create();
-    private OutsideProject project;
+    private ExternalProject project;
 
     @BeforeAll
     static void openHttpPorts() {
@@ -70,8 +70,8 @@ class ProgramsIT {
 
     @BeforeEach
     void getACertificate() throws IOException {
-        project = new OutsideProject(home.path());
-        SHARED.get().cli().type("cd " + project.folder() + " && " + OutsideProject.block(PAGE, "certificate"))
+        project = new ExternalProject(home.path());
+        SHARED.get().cli().type("cd " + project.directory() + " && " + ExternalProject.block(PAGE, "certificate"))
                 .succeeded();
     }
 
@@ -130,8 +130,8 @@ class ProgramsIT {
                 .collect(Collectors.joining(",")));
         project.copy(PAGE, files);
 
-        Process program = project.type(OutsideProject.block(PAGE, "run " + language));
-        await("it follows the update").atMost(OutsideProject.LIMIT)
+        Process program = project.type(ExternalProject.block(PAGE, "run " + language));
+        await("it follows the update").atMost(ExternalProject.LIMIT)
                 .until(() -> !program.isAlive() || project.written().matches("(?s).*(\\d of 2|update in progress)\n"));
         assertThat(program.isAlive()).as("it runs; it wrote: %s", project.written()).isTrue();
         leader.process().kill();
@@ -146,7 +146,7 @@ class ProgramsIT {
     @Test
     void saysThatACertificateIsOfAnotherCluster() throws IOException {
         // With its own certificate in the place of the root it knows no manager.
-        Path file = project.folder().resolve("deploy.pem");
+        Path file = project.directory().resolve("deploy.pem");
         String[] blocks = Files.readString(file).split("(?=-----BEGIN)");
         Files.writeString(file, blocks[0] + blocks[0] + blocks[2]);
 
@@ -158,16 +158,16 @@ class ProgramsIT {
 
     @Test
     void runsACommandInATask() throws Exception {
-        try (MureClient mure = MureClient.connect(project.folder().resolve("deploy.pem"),
+        try (MureClient mure = MureClient.connect(project.directory().resolve("deploy.pem"),
                 List.of(SHARED.get().follower().address()))) {
             mure.create(Specs.service("shell", "redis:3.0.6", 1));
-            mure.followService("shell", OutsideProject.LIMIT, progress -> progress.getService().getRunningTasks() == 1);
+            mure.followService("shell", ExternalProject.LIMIT, progress -> progress.getService().getRunningTasks() == 1);
             ExecRequest.Builder request = ExecRequest.newBuilder();
             request.getStartBuilder().setTarget("shell").getCommandBuilder()
                     .addAllCommand(List.of("/bin/sh", "-c", "exit 7"));
 
             BlockingClientCall<ExecRequest, TaskOutput> exec =
-                    ControlGrpc.newBlockingV2Stub(mure.channel()).withDeadlineAfter(OutsideProject.LIMIT).exec();
+                    ControlGrpc.newBlockingV2Stub(mure.channel()).withDeadlineAfter(ExternalProject.LIMIT).exec();
             exec.write(request.build());
 
             List<TaskOutput> output = new ArrayList<>();
@@ -182,7 +182,7 @@ class ProgramsIT {
     void aCertificateIsRenewedUntilItIsRevoked() throws IOException {
         assumeTrue(SteppedClock.isPossible(), "there is no C compiler");
         LocalCluster cluster = SHARED.get();
-        Path file = project.folder().resolve("reader.pem");
+        Path file = project.directory().resolve("reader.pem");
         cluster.cli()
                 .run("swarm", "client-certificate", "--renewable", "--valid", "1h", "-o", file.toString(), "reader")
                 .succeeded();
@@ -203,7 +203,7 @@ class ProgramsIT {
             assertThatThrownBy(mure::nodes).hasMessage("PERMISSION_DENIED: the certificate of reader was revoked");
 
             // As a shell of Windows saves it.
-            Files.writeString(file, Files.readString(project.folder().resolve("deploy.pem")).replace("\n", "\r\n"),
+            Files.writeString(file, Files.readString(project.directory().resolve("deploy.pem")).replace("\n", "\r\n"),
                     StandardCharsets.UTF_16);
             assertThat(mure.nodes()).isNotEmpty();
         } finally {

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.cluster.ThirdParty;
-import dev.mure.it.docker.MachineImages;
+import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
@@ -32,7 +32,7 @@ class ProvisioningToolsIT {
 
     @BeforeAll
     static void startAgent() {
-        MachineImages.makeBusybox(HOSTS.engine("m1").api());
+        HostImages.makeBusybox(HOSTS.engine("m1").api());
         HOSTS.shareMounts("m1");
         SHARED.get().join("m1");
     }

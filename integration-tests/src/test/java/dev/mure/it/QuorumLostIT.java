@@ -2,7 +2,7 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
@@ -43,7 +43,7 @@ class QuorumLostIT {
             }
         });
         MureCli cli = cluster.cli(survivor.host());
-        Commands.awaiting("the survivor knows").untilAsserted(
+        CommandWaits.awaiting("the survivor knows").untilAsserted(
                 () -> assertThat(cli.run("service", "ls").err()).contains("2 of 3 managers are unreachable"));
 
         for (List<String> command : List.of(List.of("service", "ls"), List.of("service", "rm", service),

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.docker.MachineImages;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
@@ -38,7 +38,7 @@ class RecreatedServiceIT {
 
     @Test
     void theNewTaskStartsOnlyWhenTheOldOneHasLeftTheData() throws IOException {
-        MachineImages.makeBusybox(ENGINE.get().api());
+        HostImages.makeBusybox(ENGINE.get().api());
         LocalCluster cluster = SHARED.get();
         MureCli cli = cluster.cli()
                 .with("DOCKER_HOST", "unix://" + cluster.awaitLeader().dataDir().resolve("docker.sock"));

@@ -71,8 +71,8 @@ class ReferenceIT {
         assertThat(mure.run("help", "service", "create").succeeded()).startsWith("Usage: mure service create");
     }
 
-    private static List<String> names(Path folder) throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+    private static List<String> names(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString()).sorted().toList();
         }
     }

@@ -35,7 +35,7 @@ class RemoteDockerClientIT {
     private static int port;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     /** It had its certificate before it was told of another name. */
     @BeforeAll
@@ -62,13 +62,13 @@ class RemoteDockerClientIT {
     /** Somebody with an own home and a certificate; the lines that were printed for it. */
     private List<String> certificate(String name, String role) {
         String said = SHARED.get().cli(manager.host())
-                .run("swarm", "client-certificate", "--role", role, "--docker", folder.resolve(name).toString(), name)
+                .run("swarm", "client-certificate", "--role", role, "--docker", directory.resolve(name).toString(), name)
                 .succeeded();
         return said.lines().filter(line -> line.startsWith("    ")).map(String::strip).toList();
     }
 
     private MureCli shell() {
-        return SHARED.get().cli("").with("HOME", folder.toString()).with("DOCKER_CONFIG", folder.toString());
+        return SHARED.get().cli("").with("HOME", directory.toString()).with("DOCKER_CONFIG", directory.toString());
     }
 
     @Test
@@ -104,7 +104,7 @@ class RemoteDockerClientIT {
     @Test
     void isFoundAtTheNameThatItWasToldLater() {
         certificate("dave", "read-only");
-        String files = folder.resolve("dave").toString();
+        String files = directory.resolve("dave").toString();
         assertThat(shell().type("curl -sS --retry 20 --retry-delay 1 --retry-all-errors --cacert " + files
                 + "/ca.pem --cert " + files + "/cert.pem --key " + files + "/key.pem --connect-to " + ANOTHER_NAME
                 + ":" + port + ":127.0.0.1:" + port + " https://" + ANOTHER_NAME + ":" + port + "/_ping").succeeded())

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -55,7 +55,7 @@ class RolloutControlIT {
     void createTheService() {
         mure.run("service", "create", "--name", "web", "--replicas", "" + REPLICAS, "--update-monitor", "1s",
                 "--rollback-monitor", "1s", "--restart-delay", "1s", OLD).succeeded();
-        Commands.awaiting("revision 1 is stable")
+        CommandWaits.awaiting("revision 1 is stable")
                 .until(() -> mure.run("service", "history", "web").succeeded().contains("stable"));
     }
 

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -74,7 +74,7 @@ class RootRotationIT {
     }
 
     private static void awaitWords(LocalCluster cluster, String words) {
-        Commands.awaiting(words)
+        CommandWaits.awaiting(words)
                 .until(() -> cluster.cli().run("swarm", "ca").err().contains(words));
     }
 }

@@ -41,7 +41,7 @@ class SecretsIT {
     static final SharedCluster SHARED = SharedCluster.ofDocker(ClusterShape.of(3, 1), () -> ENGINE.get().socket());
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void containersGetEachVersionAndNoDiskDoes() throws IOException, InterruptedException {
@@ -70,8 +70,8 @@ class SecretsIT {
         mure.run("service", "rollback", "web").succeeded();
         assertContainersHave(FIRST);
 
-        Path backup = folder.resolve("backup");
-        Path passphrase = Files.writeString(folder.resolve("passphrase"), "long enough");
+        Path backup = directory.resolve("backup");
+        Path passphrase = Files.writeString(directory.resolve("passphrase"), "long enough");
         mure.run("swarm", "backup", "--passphrase-file", passphrase.toString(), backup.toString()).succeeded();
         String shown =
                 mure.run("secret", "inspect", "db").succeeded() + mure.run("service", "inspect", "web").succeeded()
@@ -80,7 +80,7 @@ class SecretsIT {
         // Data folders and logs of managers and agents; the engine's data and its log of every call.
         assertThat(holders(cluster.managers().getFirst().dataDir().resolve("..").normalize(),
                 ENGINE.get().socket().resolve("..").normalize(),
-                folder)).isEmpty();
+                directory)).isEmpty();
 
         mure.run("service", "rm", "web").succeeded();
         await("no container is left").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(100))
@@ -107,9 +107,9 @@ class SecretsIT {
     }
 
     /** Files that hold a secret. */
-    private static List<String> holders(Path... folders) throws IOException, InterruptedException {
+    private static List<String> holders(Path... directories) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("grep", "-rlF", "--devices=skip", PLANTED));
-        for (Path searched : folders) {
+        for (Path searched : directories) {
             assertThat(searched).isNotEmptyDirectory();
             command.add(searched.toString());
         }

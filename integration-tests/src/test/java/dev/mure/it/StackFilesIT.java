@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.docker.MachineImages;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -60,7 +60,7 @@ class StackFilesIT {
 
     @Test
     void aFailedMigrationKeepsItsLogAndARunningOneIsWaitedFor() {
-        MachineImages.makeBusybox(ENGINE.get().api());
+        HostImages.makeBusybox(ENGINE.get().api());
         MureCli mure = SHARED.get().cli();
         MureCli failing = migration(mure, "echo the cause; /bin/busybox seq 60; exit 1");
 

@@ -42,8 +42,8 @@ class TopIT {
     private @Nullable RunningCli running;
 
     @BeforeEach
-    void makeKeyboard(@TempDir Path folder) {
-        keys = folder.resolve("keys");
+    void makeKeyboard(@TempDir Path directory) {
+        keys = directory.resolve("keys");
         cluster.cli().type("mkfifo " + keys).succeeded();
     }
 

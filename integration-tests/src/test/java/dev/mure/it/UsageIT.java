@@ -2,8 +2,8 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.Commands;
-import dev.mure.it.cluster.Figures;
+import dev.mure.it.cluster.CommandWaits;
+import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
@@ -31,23 +31,23 @@ class UsageIT {
         cluster.control().create(Specs.service("count", "counting:1", 3));
         cluster.awaitComplete();
 
-        Commands.awaiting("all are measured").untilAsserted(() -> assertThat(usage().getTasksList())
+        CommandWaits.awaiting("all are measured").untilAsserted(() -> assertThat(usage().getTasksList())
                 .allMatch(task -> task.getUsage().getMemoryBytes() > 100_000 && task.getUsage().getNanoCpus() > 0)
                 .extracting(TaskUsage::getTaskName)
                 .containsExactly("count.1", "count.2", "count.3"));
         for (ManagerNode manager : cluster.managers()) {
-            Commands.awaiting("the metrics of " + manager.name()).untilAsserted(() -> {
-                assertThat(Figures.of(manager, "/metrics/usage").values())
+            CommandWaits.awaiting("the metrics of " + manager.name()).untilAsserted(() -> {
+                assertThat(ScrapedMetrics.of(manager, "/metrics/usage").values())
                         .containsKeys("mure_service_memory_bytes{service=\"count\"}",
                                 "mure_service_cpu_cores{service=\"count\"}");
-                assertThat(Figures.of(manager, "/metrics/usage/tasks").values()).hasSize(6);
+                assertThat(ScrapedMetrics.of(manager, "/metrics/usage/tasks").values()).hasSize(6);
             });
         }
 
         MureProcess silent = cluster.agent(usage().getNodes(0).getNodeName());
         silent.pause();
         try {
-            Commands.awaiting("the silent node is named").untilAsserted(() -> {
+            CommandWaits.awaiting("the silent node is named").untilAsserted(() -> {
                 GetUsageResponse usage = usage();
                 assertThat(usage.getUnmeasuredList()).extracting(UnmeasuredNode::getNodeName)
                         .containsExactly(silent.name());

@@ -27,15 +27,15 @@ final class BundledPrograms {
             return Optional.empty();
         }
         try (ZipInputStream zip = new ZipInputStream(new BufferedInputStream(resource))) {
-            Path folder = ClusterFolder.create("mure-programs-").path();
+            Path directory = ClusterFolder.create("mure-programs-").path();
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path file = folder.resolve(entry.getName()).normalize();
-                if (!entry.isDirectory() && file.startsWith(folder)) {
+                Path file = directory.resolve(entry.getName()).normalize();
+                if (!entry.isDirectory() && file.startsWith(directory)) {
                     Files.createDirectories(file.getParent());
                     Files.copy(zip, file);
                 }
             }
-            Path launcher = Files.setPosixFilePermissions(folder.resolve("bin/mure"),
+            Path launcher = Files.setPosixFilePermissions(directory.resolve("bin/mure"),
                     PosixFilePermissions.fromString("rwx------"));
             if (!Files.isExecutable(launcher)) {
                 throw new LabFailure("no program may run in " + ClusterFolder.PARENT

@@ -25,11 +25,11 @@ public record ClusterLogs(List<MureProcess> processes) {
     }
 
     /** Keeps all of it for a reader after the test. */
-    public void copyTo(Path folder) {
+    public void copyTo(Path directory) {
         try {
-            Files.createDirectories(folder);
+            Files.createDirectories(directory);
             for (MureProcess process : processes) {
-                Files.writeString(folder.resolve(process.logName()), process.log());
+                Files.writeString(directory.resolve(process.logName()), process.log());
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -26,8 +26,8 @@ import java.util.List;
  */
 public final class ClusterReader {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Duration PATIENCE_WITH_ONE = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT_WITH_ONE = Duration.ofSeconds(3);
 
     private final List<ManagerDoor> doors;
 
@@ -69,7 +69,7 @@ public final class ClusterReader {
             String why = "";
             for (ManagerDoor door : doors) {
                 try {
-                    return door.call(method, request, parser, PATIENCE_WITH_ONE);
+                    return door.call(method, request, parser, TIMEOUT_WITH_ONE);
                 } catch (ControlException e) {
                     if (!e.passes()) {
                         throw e;
@@ -79,7 +79,7 @@ public final class ClusterReader {
                     why = door + ": " + e;
                 }
             }
-            Polling.pause("an answer to " + method + "; the last try: " + why, begun, PATIENCE);
+            Polling.pause("an answer to " + method + "; the last try: " + why, begun, TIMEOUT);
         }
     }
 }

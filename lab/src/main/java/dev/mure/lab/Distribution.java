@@ -43,13 +43,13 @@ public record Distribution(Path launcher, Map<String, String> environment) {
                 .map(launcher -> new Distribution(Path.of(launcher), Map.of()));
     }
 
-    private static Distribution in(String folder) {
-        return in(Path.of(folder).toAbsolutePath().normalize(), Map.of());
+    private static Distribution in(String directory) {
+        return in(Path.of(directory).toAbsolutePath().normalize(), Map.of());
     }
 
     /** The one in a folder, its AOT caches made unless it is somebody else's. */
-    public static Distribution in(Path folder, Map<String, String> environment) {
-        Path launcher = folder.resolve("bin/mure");
+    public static Distribution in(Path directory, Map<String, String> environment) {
+        Path launcher = directory.resolve("bin/mure");
         if (!Files.isExecutable(launcher)) {
             throw new LabFailure(
                     launcher + " is missing: build it with `mvn package`, or name another with -Dmure.dist=FOLDER");

@@ -38,13 +38,13 @@ public final class Lab {
     }
 
     /** The same of a given build and in a given folder, which is closed if the cluster does not start. */
-    public static LocalCluster start(int managers, int agents, Distribution distribution, ClusterFolder folder) {
-        Network network = new RelayNetwork(folder.folder("hosts"));
+    public static LocalCluster start(int managers, int agents, Distribution distribution, ClusterFolder directory) {
+        Network network = new RelayNetwork(directory.folder("hosts"));
         try {
             return LocalCluster.start(shape(managers, agents), new AgentRuntime.Processes(), network,
-                    RECORDS_CACHES ? distribution : quickToStart(distribution), folder);
+                    RECORDS_CACHES ? distribution : quickToStart(distribution), directory);
         } catch (RuntimeException | LabFailure e) {
-            try (network; folder) {
+            try (network; directory) {
                 throw e;
             }
         }

@@ -32,7 +32,7 @@ public final class LocalCluster implements AutoCloseable {
 
     private final ClusterShape shape;
     private final Distribution distribution;
-    private final ClusterFolder folder;
+    private final ClusterFolder directory;
     private final Network network;
     private final Machines machines;
     private final ProcessImages images;
@@ -42,14 +42,14 @@ public final class LocalCluster implements AutoCloseable {
     private int lastManager;
 
     private LocalCluster(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
-            ClusterFolder folder) {
+            ClusterFolder directory) {
         this.shape = shape;
         this.distribution = distribution;
         this.network = network;
-        this.folder = folder;
-        this.machines = new Machines(shape, runtime, network, distribution, folder);
-        this.images = new ProcessImages(folder.folder("images"), folder.folder("steering"));
-        this.steering = new Steering(folder.folder("steering"));
+        this.directory = directory;
+        this.machines = new Machines(shape, runtime, network, distribution, directory);
+        this.images = new ProcessImages(directory.folder("images"), directory.folder("steering"));
+        this.steering = new Steering(directory.folder("steering"));
         this.lastManager = shape.managers().size();
     }
 
@@ -76,11 +76,11 @@ public final class LocalCluster implements AutoCloseable {
      */
     public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
             Distribution distribution) {
-        ClusterFolder folder = ClusterFolder.create("mure-test-");
+        ClusterFolder directory = ClusterFolder.create("mure-test-");
         try {
-            return start(shape, runtime, network, distribution, folder);
+            return start(shape, runtime, network, distribution, directory);
         } catch (RuntimeException | LabFailure e) {
-            try (network; folder) {
+            try (network; directory) {
                 throw e;
             }
         }
@@ -88,8 +88,8 @@ public final class LocalCluster implements AutoCloseable {
 
     /** The same in a given folder. If the cluster does not start, folder and network are the caller's to close. */
     public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
-            Distribution distribution, ClusterFolder folder) {
-        LocalCluster cluster = new LocalCluster(shape, runtime, network, distribution, folder);
+            Distribution distribution, ClusterFolder directory) {
+        LocalCluster cluster = new LocalCluster(shape, runtime, network, distribution, directory);
         try {
             cluster.startAll();
             return cluster;
@@ -292,7 +292,7 @@ public final class LocalCluster implements AutoCloseable {
     /** A machine lost its system disk with the agent's folder; its engine still has all. It joins anew. */
     public void installAnew(MureProcess agent) {
         agent.kill();
-        TestFolder.empty(folder.folder(agent.name()));
+        TestFolder.empty(directory.folder(agent.name()));
         withFreshToken(agent).start();
     }
 
@@ -320,7 +320,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** What the command line takes as {@code --host} to reach the agent with that data folder. */
     public String agentHost(String name) {
-        return "unix://" + folder.folder(name).resolve("agent.sock");
+        return "unix://" + directory.folder(name).resolve("agent.sock");
     }
 
     /** An agent by its name. */
@@ -355,7 +355,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** A file with a client certificate that may do everything. To make it, at the first call, takes a leader. */
     public Path certificate() {
-        Path file = folder.path().resolve("admin.pem");
+        Path file = directory.path().resolve("admin.pem");
         if (!Files.exists(file)) {
             cli().run("swarm", "client-certificate", "--role", "admin", "--output", file.toString(), "lab").succeeded();
         }
@@ -369,17 +369,17 @@ public final class LocalCluster implements AutoCloseable {
 
     /** The command line with an own {@code MURE_HOST}. */
     public MureCli cli(String hosts) {
-        return MureCli.of(distribution, folder.folder("home"), hosts);
+        return MureCli.of(distribution, directory.folder("home"), hosts);
     }
 
     /** The command line of another build, told of all managers. */
     public MureCli cli(Distribution build) {
-        return MureCli.of(build, folder.folder("home"), hosts());
+        return MureCli.of(build, directory.folder("home"), hosts());
     }
 
     /** Has a data folder for each node, by its name, and {@code logs}. */
     public Path folder() {
-        return folder.path();
+        return directory.path();
     }
 
     /** What agents can run as plain processes. */
@@ -394,7 +394,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** What runs of the process runtime's tasks: by task id the processes that lead a group. */
     public Map<String, SortedSet<Long>> taskProcesses() {
-        return TaskProcesses.under(folder.path());
+        return TaskProcesses.under(directory.path());
     }
 
     /** The logs of all processes, for the report about a failure. */
@@ -475,7 +475,7 @@ public final class LocalCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        try (network; folder) {
+        try (network; directory) {
             // The folder would kill them too, but not wait until their ports are free.
             agents.values().forEach(MureProcess::kill);
             managers.values().forEach(ManagerNode::kill);

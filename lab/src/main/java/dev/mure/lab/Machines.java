@@ -16,7 +16,7 @@ final class Machines {
     private final AgentRuntime runtime;
     private final Network network;
     private final Distribution distribution;
-    private final ClusterFolder folder;
+    private final ClusterFolder directory;
     private final Map<String, SmallDisk> disks = new HashMap<>();
     private final Map<String, SteppedClock> clocks = new HashMap<>();
     /** Of the nodes that run another one than at first. */
@@ -24,18 +24,18 @@ final class Machines {
     private Duration clockOffset = Duration.ZERO;
 
     Machines(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
-            ClusterFolder folder) {
+            ClusterFolder directory) {
         this.shape = shape;
         this.runtime = runtime;
         this.network = network;
         this.distribution = distribution;
-        this.folder = folder;
+        this.directory = directory;
     }
 
     /** A manager that is not started. */
     ManagerNode manager(String node, int grpcPort, int raftPort, List<String> flags, Map<String, String> variables,
             String log) {
-        Path dataDir = folder.folder(node);
+        Path dataDir = directory.folder(node);
         if (shape.equipment().contains(Equipment.SMALL_DISK) && !disks.containsKey(node)) {
             disks.put(node, SmallDisk.mount(dataDir));
         }
@@ -51,7 +51,7 @@ final class Machines {
 
     /** An agent that is not started. */
     MureProcess agent(String node, List<String> flags, Map<String, String> variables) {
-        List<String> all = new ArrayList<>(runtime.flags(node, folder.folder("images")));
+        List<String> all = new ArrayList<>(runtime.flags(node, directory.folder("images")));
         all.addAll(flags);
         return process("agent", node, all, variables, node + "-agent");
     }
@@ -63,7 +63,7 @@ final class Machines {
         if (shape.equipment().contains(Equipment.SESSION)) {
             command.add("setsid");
         }
-        command.addAll(List.of(build.launcher().toString(), program, "--data-dir", folder.folder(node).toString(),
+        command.addAll(List.of(build.launcher().toString(), program, "--data-dir", directory.folder(node).toString(),
                 "--name", node));
         command.addAll(flags);
         Map<String, String> environment = new HashMap<>(build.environment());
@@ -71,7 +71,7 @@ final class Machines {
             environment.putAll(clock(node).environment());
         }
         environment.putAll(variables);
-        return new MureProcess(node, command, environment, folder.folder("logs").resolve(log + ".log"), folder::start);
+        return new MureProcess(node, command, environment, directory.folder("logs").resolve(log + ".log"), directory::start);
     }
 
     /** For the processes of that node that are made from now on. */
@@ -87,7 +87,7 @@ final class Machines {
     SteppedClock clock(String node) {
         requireClocks();
         return clocks.computeIfAbsent(node,
-                name -> SteppedClock.of(folder.folder("clocks").resolve(name), clockOffset));
+                name -> SteppedClock.of(directory.folder("clocks").resolve(name), clockOffset));
     }
 
     void stepClocks(Duration offset) {

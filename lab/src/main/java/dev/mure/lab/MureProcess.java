@@ -47,7 +47,7 @@ public final class MureProcess {
      * @param hosts names that it knows, as in {@code /etc/hosts}
      */
     public static MureProcess on(Network.Host host, String name, List<String> arguments, Path hosts,
-            TestFolder folder) {
+            TestFolder directory) {
         Distribution distribution = Distribution.ofThisBuild();
         List<String> command = new ArrayList<>(host.launcher());
         command.add(distribution.launcher().toString());
@@ -55,7 +55,7 @@ public final class MureProcess {
         Map<String, String> environment = new HashMap<>(distribution.environment());
         environment.put("MURE_JAVA_OPTS",
                 System.getenv().getOrDefault("MURE_JAVA_OPTS", "") + " -Djdk.net.hosts.file=" + hosts);
-        return new MureProcess(name, command, environment, folder.path().resolve(name + ".log"), ProcessBuilder::start);
+        return new MureProcess(name, command, environment, directory.path().resolve(name + ".log"), ProcessBuilder::start);
     }
 
     /** Starts it; it must not run. */

@@ -40,10 +40,10 @@ public final class ProcessImages {
             exit "$code"
             """;
 
-    private final Path folder;
+    private final Path directory;
 
-    ProcessImages(Path folder, Path steering) {
-        this.folder = folder;
+    ProcessImages(Path directory, Path steering) {
+        this.directory = directory;
         for (int version = 1; version <= 3; version++) {
             add("web:" + version, web(version));
         }
@@ -70,7 +70,7 @@ public final class ProcessImages {
             throw new IllegalArgumentException("image \"" + name + "\": expected NAME:TAG, such as shop:1");
         }
         try {
-            Path image = Files.createDirectories(folder.resolve(name.replace(':', '/')));
+            Path image = Files.createDirectories(directory.resolve(name.replace(':', '/')));
             Files.writeString(image.resolve("image.json"), new Gson().toJson(Map.of(
                     "Entrypoint", List.of("/bin/sh", "-c"),
                     "Cmd", List.of(script),

@@ -42,16 +42,16 @@ public final class RelayNetwork implements Network {
         }
     }
 
-    private final Path folder;
+    private final Path directory;
     private final List<String> nodes = new ArrayList<>();
     private final Map<Integer, String> nodesByPort = new HashMap<>();
     private final Set<Direction> cut = new HashSet<>();
     private final Set<Closeable> sockets = new HashSet<>();
     private boolean closed;
 
-    /** @param folder for the hosts files */
-    public RelayNetwork(Path folder) {
-        this.folder = folder;
+    /** @param directory for the hosts files */
+    public RelayNetwork(Path directory) {
+        this.directory = directory;
     }
 
     @Override
@@ -61,7 +61,7 @@ public final class RelayNetwork implements Network {
             nodes.forEach(this::writeHosts);
             nodesByPort.forEach((port, to) -> listen(new Direction(node, to), port));
         }
-        return new Host(name(node), List.of("sh", "-c", WITH_HOSTS, folder.resolve(node).toString()));
+        return new Host(name(node), List.of("sh", "-c", WITH_HOSTS, directory.resolve(node).toString()));
     }
 
     @Override
@@ -89,7 +89,7 @@ public final class RelayNetwork implements Network {
             hosts.append(
                     LOOPBACK + " localhost " + Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).get(0) + "\n");
             // A node that read half of it would remember for a while that a name is unknown.
-            Files.move(Files.writeString(folder.resolve(".new"), hosts), folder.resolve(node),
+            Files.move(Files.writeString(directory.resolve(".new"), hosts), directory.resolve(node),
                     StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

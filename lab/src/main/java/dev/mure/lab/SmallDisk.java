@@ -13,10 +13,10 @@ public final class SmallDisk {
     private static final int BYTES = 128 << 20;
     private static final int BLOCK = 4096;
 
-    private final Path folder;
+    private final Path directory;
 
-    private SmallDisk(Path folder) {
-        this.folder = folder;
+    private SmallDisk(Path directory) {
+        this.directory = directory;
     }
 
     /** Whether this process may make one. */
@@ -30,9 +30,9 @@ public final class SmallDisk {
     }
 
     /** What is in that folder from now on lies on it. It goes with the {@link ClusterFolder} in which that is. */
-    static SmallDisk mount(Path folder) {
-        SystemCommand.run(List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + BYTES, "tmpfs", folder.toString()));
-        return new SmallDisk(folder);
+    static SmallDisk mount(Path directory) {
+        SystemCommand.run(List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + BYTES, "tmpfs", directory.toString()));
+        return new SmallDisk(directory);
     }
 
     /** Leaves no room on it. */
@@ -57,6 +57,6 @@ public final class SmallDisk {
     }
 
     private Path ballast() {
-        return folder.resolve("ballast");
+        return directory.resolve("ballast");
     }
 }

@@ -12,18 +12,18 @@ public final class Steering {
 
     private static final String STOPPING = "stopping.";
 
-    private final Path folder;
+    private final Path directory;
 
-    Steering(Path folder) {
-        this.folder = folder;
+    Steering(Path directory) {
+        this.directory = directory;
     }
 
     /** Lets a task of {@code ending:1} end by itself. */
     public void end(String taskId, int exitCode) {
         try {
-            Path unfinished = folder.resolve("new");
+            Path unfinished = directory.resolve("new");
             Files.writeString(unfinished, exitCode + "\n");
-            Files.move(unfinished, folder.resolve("end." + taskId));
+            Files.move(unfinished, directory.resolve("end." + taskId));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -42,7 +42,7 @@ public final class Steering {
     /** Undoes {@link #holdStopping}. */
     public void release() {
         try {
-            Files.deleteIfExists(folder.resolve("hold"));
+            Files.deleteIfExists(directory.resolve("hold"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -50,13 +50,13 @@ public final class Steering {
 
     /** As at first; no task may be left. */
     void reset() {
-        TestFolder.empty(folder);
+        TestFolder.empty(directory);
     }
 
     /** Ids of all tasks that were ever told to stop. */
     public SortedSet<String> toldToStop() {
         SortedSet<String> ids = new TreeSet<>();
-        try (var entries = Files.newDirectoryStream(folder, STOPPING + "*")) {
+        try (var entries = Files.newDirectoryStream(directory, STOPPING + "*")) {
             entries.forEach(entry -> ids.add(entry.getFileName().toString().substring(STOPPING.length())));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -66,7 +66,7 @@ public final class Steering {
 
     private void write(String name) {
         try {
-            Files.writeString(folder.resolve(name), "");
+            Files.writeString(directory.resolve(name), "");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -21,9 +21,9 @@ final class TaskProcesses {
      * By id, the tasks that have a living process, with the numbers of those that lead a group. The others come and go as
      * the task's program likes.
      */
-    static Map<String, SortedSet<Long>> under(Path folder) {
+    static Map<String, SortedSet<Long>> under(Path directory) {
         Map<String, SortedSet<Long>> tasks = new TreeMap<>();
-        for (SystemProcess process : find(folder)) {
+        for (SystemProcess process : find(directory)) {
             SortedSet<Long> leaders = tasks.computeIfAbsent(process.variable(TASK_ID), id -> new TreeSet<>());
             if (process.leadsGroup()) {
                 leaders.add(process.pid());
@@ -33,9 +33,9 @@ final class TaskProcesses {
     }
 
     /** The folder keeps clusters apart that run on this machine at the same time. */
-    private static List<SystemProcess> find(Path folder) {
+    private static List<SystemProcess> find(Path directory) {
         return SystemProcess.all().stream()
-                .filter(process -> process.environment().contains(folder + "/"))
+                .filter(process -> process.environment().contains(directory + "/"))
                 .filter(process -> !process.variable(TASK_ID).isEmpty())
                 .toList();
     }

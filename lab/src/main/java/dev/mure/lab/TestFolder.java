@@ -35,8 +35,8 @@ public record TestFolder(Path path) implements AutoCloseable {
     }
 
     /** Removes all that is in a folder, and leaves the folder. */
-    public static void empty(Path folder) {
-        try (Stream<Path> entries = Files.list(folder)) {
+    public static void empty(Path directory) {
+        try (Stream<Path> entries = Files.list(directory)) {
             entries.forEach(TestFolder::delete);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -44,16 +44,16 @@ public record TestFolder(Path path) implements AutoCloseable {
     }
 
     /** Removes a folder with all that is in it. What disappears meanwhile is no error. */
-    public static void delete(Path folder) {
-        if (!Files.exists(folder)) {
+    public static void delete(Path directory) {
+        if (!Files.exists(directory)) {
             return;
         }
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);
             }
         } catch (NoSuchFileException e) {
-            delete(folder);
+            delete(directory);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

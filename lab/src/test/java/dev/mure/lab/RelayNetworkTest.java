@@ -22,13 +22,13 @@ class RelayNetworkTest {
     private static final int SOON_MILLIS = 30_000;
 
     @TempDir
-    Path folder;
+    Path directory;
     private RelayNetwork network;
     private ServerSocket m1;
 
     @BeforeEach
     void open() throws IOException {
-        network = new RelayNetwork(folder);
+        network = new RelayNetwork(directory);
         m1 = new ServerSocket(FreePorts.next(), 5, InetAddress.getLoopbackAddress());
         network.host("early");
         network.host("m1");
@@ -84,7 +84,7 @@ class RelayNetworkTest {
     /** As that node does, by its hosts file. */
     private Socket call(String from) throws IOException {
         String name = network.host("m1").address();
-        String line = Files.readAllLines(folder.resolve(from)).stream().filter(one -> one.endsWith(name)).findFirst()
+        String line = Files.readAllLines(directory.resolve(from)).stream().filter(one -> one.endsWith(name)).findFirst()
                 .orElseThrow();
         Socket socket = new Socket(line.split(" ")[0], m1.getLocalPort());
         socket.setSoTimeout(SOON_MILLIS);

@@ -6,14 +6,14 @@ import dev.mure.manager.life.start.AdvertisedAddress;
 import dev.mure.manager.life.start.LastStart;
 import dev.mure.manager.life.start.ManagerOptions;
 import dev.mure.manager.life.start.NetworkLink;
-import dev.mure.manager.life.start.WrongUsageException;
-import dev.mure.manager.life.unlocking.GivenUnlockKey;
+import dev.mure.manager.life.start.UsageException;
+import dev.mure.manager.life.unlocking.UnlockKeyOption;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.vault.UnlockKey;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.HostName;
 import dev.mure.node.NodeAddress;
-import dev.mure.trust.GivenToken;
+import dev.mure.trust.JoinTokenOption;
 import dev.mure.trust.JoinToken;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -127,17 +127,17 @@ final class ManagerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        Path folder = dataDir.orElseGet(DataFolder::defaultPath);
-        LastStart last = LastStart.in(folder);
+        Path directory = dataDir.orElseGet(DataDirectory::defaultPath);
+        LastStart last = LastStart.in(directory);
         String node = name.or(last::name).orElseGet(HostName::ofThisMachine);
         // Before the first logger is made: its pattern has it.
         System.setProperty("mure.node", node);
-        LastStart told = told(last.at(RaftIdentity.addressIn(folder).flatMap(NodeAddress::parse)));
+        LastStart told = told(last.at(RaftIdentity.addressIn(directory).flatMap(NodeAddress::parse)));
         ManagerOptions options = new ManagerOptions(
-                folder,
+                directory,
                 node,
                 told.listen(),
-                told.advertise().isPresent() ? told.advertise().get() : ownAddress(folder),
+                told.advertise().isPresent() ? told.advertise().get() : ownAddress(directory),
                 told.grpcPort().orElse(GRPC_PORT),
                 told.raftPort().orElse(RAFT_PORT),
                 httpPort,
@@ -157,7 +157,7 @@ final class ManagerCommand implements Callable<Integer> {
     }
 
     /** What this command line says, and else what the last one did. */
-    private LastStart told(LastStart last) throws WrongUsageException {
+    private LastStart told(LastStart last) throws UsageException {
         Optional<String> host = AdvertisedAddress.given("--advertise", advertise);
         boolean moves = host.isPresent() && !host.equals(last.advertise());
         if (moves) {
@@ -168,28 +168,28 @@ final class ManagerCommand implements Callable<Integer> {
                 grpcPort.or(last::grpcPort), raftPort.or(last::raftPort));
     }
 
-    private String ownAddress(Path folder) throws WrongUsageException, IOException {
+    private String ownAddress(Path directory) throws UsageException, IOException {
         if (init) {
             return AdvertisedAddress.among(NetworkLink.ofThisMachine());
         }
         List<String> managers = new ArrayList<>(join);
-        managers.addAll(new StandbyFile(folder).read().managers());
+        managers.addAll(new StandbyFile(directory).read().managers());
         return AdvertisedAddress.towards(managers).orElse(AdvertisedAddress.LOOPBACK);
     }
 
-    private Optional<UnlockKey> unlockKey() throws WrongUsageException {
+    private Optional<UnlockKey> unlockKey() throws UsageException {
         try {
-            return GivenUnlockKey.find(unlockKeyFile, System.getenv());
+            return UnlockKeyOption.find(unlockKeyFile, System.getenv());
         } catch (IllegalArgumentException e) {
-            throw new WrongUsageException(Statuses.line(e));
+            throw new UsageException(Statuses.line(e));
         }
     }
 
-    private Optional<JoinToken> token() throws WrongUsageException {
+    private Optional<JoinToken> token() throws UsageException {
         try {
-            return GivenToken.find(token, tokenFile, System.getenv());
+            return JoinTokenOption.find(token, tokenFile, System.getenv());
         } catch (IllegalArgumentException e) {
-            throw new WrongUsageException(Statuses.line(e));
+            throw new UsageException(Statuses.line(e));
         }
     }
 }

@@ -3,11 +3,11 @@ package dev.mure.manager;
 import dev.mure.backup.PassphrasePrompt;
 import dev.mure.features.MureVersion;
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.life.start.CannotStartException;
-import dev.mure.manager.life.start.WrongUsageException;
-import dev.mure.manager.replication.raft.DeathReason;
+import dev.mure.manager.life.start.StartupException;
+import dev.mure.manager.life.start.UsageException;
+import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
-import dev.mure.manager.replication.raft.mends.ExceptionsOnly;
+import dev.mure.manager.replication.raft.mends.DeserializationFilter;
 import dev.mure.node.FatalErrors;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -31,7 +31,7 @@ public final class ManagerMain {
     public static void main(String[] args) {
         FatalErrors.endTheProcess();
         logOneWay();
-        ExceptionsOnly.everywhere();
+        DeserializationFilter.everywhere();
         // The JDK has fast code for this curve, and the signatures use it too.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
         // A resumed session would skip the look at the certificate, and with it the news that a node was removed.
@@ -60,7 +60,7 @@ public final class ManagerMain {
         Map<String, String> codes = new LinkedHashMap<>();
         codes.put("0", "It was stopped, or has left the swarm.");
         codes.put("1", "It could not start. Its last line says why.");
-        for (DeathReason.Kind kind : DeathReason.Kind.values()) {
+        for (FatalReason.Kind kind : FatalReason.Kind.values()) {
             codes.put(Integer.toString(kind.exitCode()), kind.meaning());
         }
         codes.put(Integer.toString(WRONG_USAGE), "The command line is wrong.");
@@ -80,8 +80,8 @@ public final class ManagerMain {
 
     private static int failure(Exception exception) {
         return switch (exception) {
-            case WrongUsageException usage -> say(Statuses.line(usage), WRONG_USAGE);
-            case CannotStartException start -> say(Statuses.line(start), start.exitCode());
+            case UsageException usage -> say(Statuses.line(usage), WRONG_USAGE);
+            case StartupException start -> say(Statuses.line(start), start.exitCode());
             case RaftStartException start -> say(Statuses.line(start), start.exitCode());
             case AccessDeniedException denied ->
                     say("no access to " + denied.getFile() + ": start this as the user whose"

@@ -4,25 +4,25 @@ import dev.mure.features.BuildTime;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MureVersion;
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.doors.enrolment.WantedMembership;
+import dev.mure.manager.doors.enrolment.DesiredMembership;
 import dev.mure.manager.doors.forwarding.ManagerChannels;
 import dev.mure.manager.life.cluster.KnownPeers;
 import dev.mure.manager.life.cluster.RaftMembership;
 import dev.mure.manager.life.joining.JoinableCluster;
 import dev.mure.manager.life.joining.ManagerCertificate;
 import dev.mure.manager.life.joining.ManagerEnrolment;
-import dev.mure.manager.life.joining.Relisting;
-import dev.mure.manager.life.joining.Standby;
+import dev.mure.manager.life.joining.Reregistration;
+import dev.mure.manager.life.joining.StandbyManager;
 import dev.mure.manager.life.joining.StandbyFile;
-import dev.mure.manager.life.start.CannotStartException;
+import dev.mure.manager.life.start.StartupException;
 import dev.mure.manager.life.start.LastStart;
 import dev.mure.manager.life.start.ListeningPorts;
-import dev.mure.manager.life.start.LogTerm;
+import dev.mure.manager.life.start.RaftTermConverter;
 import dev.mure.manager.life.start.ManagerOptions;
-import dev.mure.manager.life.start.ReadyNotice;
-import dev.mure.manager.replication.raft.DeathReason;
+import dev.mure.manager.life.start.ReadyNotifier;
+import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.RaftMember;
-import dev.mure.manager.replication.raft.RaftStart;
+import dev.mure.manager.replication.raft.RaftBootstrap;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
@@ -30,10 +30,10 @@ import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.replication.raft.mends.PeerTls;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyFile;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
 import dev.mure.node.ManagerSocket;
-import dev.mure.node.NativeFolder;
+import dev.mure.node.NativeLibraryDirectory;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeIdentity;
@@ -83,7 +83,7 @@ final class ManagerProcess {
     private final LastStart told;
     private final SecureRandom random = new SecureRandom();
     /** The manager that a stop has to stop first. */
-    private final AtomicReference<Optional<Manager>> running = new AtomicReference<>(Optional.empty());
+    private final AtomicReference<Optional<ManagerServer>> running = new AtomicReference<>(Optional.empty());
     /** What the process ends with, as whoever ends it first says. */
     private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
 
@@ -102,7 +102,7 @@ final class ManagerProcess {
      *
      * @return the exit code of the process
      */
-    int run() throws CannotStartException, RaftStartException, IOException, InterruptedException {
+    int run() throws StartupException, RaftStartException, IOException, InterruptedException {
         requirePossibleTime();
         boolean fresh = !Files.isDirectory(options.dataDir());
         if (fresh) {
@@ -111,17 +111,17 @@ final class ManagerProcess {
             }
             ListeningPorts.requireFree(options);
         }
-        DataFolder folder = DataFolder.open(options.dataDir());
-        NativeFolder.choose(folder.path());
-        Optional<FileLock> claimed = folder.lock("manager");
+        DataDirectory directory = DataDirectory.open(options.dataDir());
+        NativeLibraryDirectory.choose(directory.path());
+        Optional<FileLock> claimed = directory.lock("manager");
         if (claimed.isEmpty()) {
-            throw new CannotStartException(
-                    "another manager runs on " + folder.path() + ": stop it or use another --data-dir");
+            throw new StartupException(
+                    "another manager runs on " + directory.path() + ": stop it or use another --data-dir");
         }
         // Of one that was killed. Commands would ask there, wherever this one listens.
-        Files.deleteIfExists(folder.resolve(ManagerSocket.NAME));
-        StandbyFile standby = new StandbyFile(folder);
-        if (new CredentialFile(folder).read().isEmpty()) {
+        Files.deleteIfExists(directory.resolve(ManagerSocket.NAME));
+        StandbyFile standby = new StandbyFile(directory);
+        if (new CredentialFile(directory).read().isEmpty()) {
             // The node has left the cluster in which it stood by.
             standby.delete();
         }
@@ -129,34 +129,34 @@ final class ManagerProcess {
         if (!fresh && !options.standby() && !standby.read().demoted()) {
             ListeningPorts.requireFree(options);
         }
-        requireSpace(folder);
-        return run(folder);
+        requireSpace(directory);
+        return run(directory);
     }
 
     /** All certificates of a new cluster are dated by this clock. */
-    private void requirePossibleTime() throws CannotStartException {
+    private void requirePossibleTime() throws StartupException {
         Optional<String> objection = options.init() && !RaftIdentity.isIn(options.dataDir())
                 ? BuildTime.objectionTo(Instant.now())
                 : Optional.empty();
         if (objection.isPresent()) {
-            throw new CannotStartException(objection.get());
+            throw new StartupException(objection.get());
         }
     }
 
-    private int run(DataFolder folder)
-            throws CannotStartException, RaftStartException, IOException, InterruptedException {
-        String nodeId = folder.nodeId(random);
+    private int run(DataDirectory directory)
+            throws StartupException, RaftStartException, IOException, InterruptedException {
+        String nodeId = directory.nodeId(random);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(this::stop));
         try {
             while (true) {
-                OptionalInt end = manageOrStandBy(folder, nodeId);
+                OptionalInt end = manageOrStandBy(directory, nodeId);
                 if (end.isPresent()) {
                     return end.getAsInt();
                 }
             }
         } catch (Exception e) {
             exitCode.complete(switch (e) {
-                case CannotStartException start -> start.exitCode();
+                case StartupException start -> start.exitCode();
                 case RaftStartException start -> start.exitCode();
                 default -> 1;
             });
@@ -164,20 +164,20 @@ final class ManagerProcess {
         }
     }
 
-    private OptionalInt manageOrStandBy(DataFolder folder, String nodeId)
-            throws CannotStartException, RaftStartException, IOException, InterruptedException {
-        new CredentialFile(folder).writeHosts(options.hosts());
-        Standby standby = new Standby(options, folder, nodeId, random);
-        forgetFailedJoin(folder);
-        Optional<RaftIdentity> known = RaftIdentity.load(settings(folder));
-        if (known.isPresent() && ManagerCertificate.isOfWorker(folder)) {
-            standBy(folder, known.get(), standby.managers());
+    private OptionalInt manageOrStandBy(DataDirectory directory, String nodeId)
+            throws StartupException, RaftStartException, IOException, InterruptedException {
+        new CredentialFile(directory).writeHosts(options.hosts());
+        StandbyManager standby = new StandbyManager(options, directory, nodeId, random);
+        forgetFailedJoin(directory);
+        Optional<RaftIdentity> known = RaftIdentity.load(settings(directory));
+        if (known.isPresent() && ManagerCertificate.isOfWorker(directory)) {
+            standBy(directory, known.get(), standby.managers());
             known = Optional.empty();
         }
         Optional<Credentials> promoted = known.isEmpty() && standby.isCalledFor()
                 ? Optional.of(standby.awaitPromotion())
                 : Optional.empty();
-        return manage(folder, nodeId, known, promoted, standby.managers());
+        return manage(directory, nodeId, known, promoted, standby.managers());
     }
 
     /**
@@ -187,13 +187,13 @@ final class ManagerProcess {
      * @param managers of the cluster, as far as they are known, HOST:PORT
      * @return the exit code; empty if the node was made a worker
      */
-    private OptionalInt manage(DataFolder folder, String nodeId, Optional<RaftIdentity> known,
+    private OptionalInt manage(DataDirectory directory, String nodeId, Optional<RaftIdentity> known,
             Optional<Credentials> promoted, List<String> managers)
-            throws CannotStartException, RaftStartException, IOException, InterruptedException {
-        RaftSettings settings = settings(folder);
+            throws StartupException, RaftStartException, IOException, InterruptedException {
+        RaftSettings settings = settings(directory);
         boolean init = options.init() && promoted.isEmpty();
         ManagerEnrolment.Enrolled enrolled =
-                new ManagerEnrolment(options, folder, nodeId, random).enrol(known, promoted);
+                new ManagerEnrolment(options, directory, nodeId, random).enrol(known, promoted);
         DataKeys keys = enrolled.keys();
         NodeTls tls = new NodeTls(enrolled.credentials());
         ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
@@ -202,39 +202,39 @@ final class ManagerProcess {
                 listed::removed);
         RaftMember member = member(settings, known, init, managers, tls.credentials().identity(), keys, peers,
                 channels);
-        LogTerm.follow(member::currentTerm);
+        RaftTermConverter.follow(member::currentTerm);
         listed.follow(member.feed());
-        Manager manager =
-                new Manager(options, folder, tls, keys, member, channels, () -> others(member, managers), random);
+        ManagerServer manager =
+                new ManagerServer(options, directory, tls, keys, member, channels, () -> others(member, managers), random);
         running.set(Optional.of(manager));
         manager.start();
         try {
             announce(member, channels, managers, keys, nodeId);
-        } catch (CannotStartException e) {
+        } catch (StartupException e) {
             List<String> others = others(member, managers);
             if (standing(channels, others) == Standing.WORKER) {
-                demoted(member, manager, folder, others);
+                demoted(member, manager, directory, others);
                 return OptionalInt.empty();
             }
             boolean alone = isVoter(member) && member.voters().size() == 1;
             manager.stop();
-            forgetFailedJoin(folder);
+            forgetFailedJoin(directory);
             throw manager.disowned().isDone() ? disowned(manager) : alone ? unfound(e) : e;
         }
         // Not at the promotion: a start that ends before this line has to find the way here again.
-        new StandbyFile(folder).delete();
-        told.write(folder);
-        ReadyNotice.tell();
+        new StandbyFile(directory).delete();
+        told.write(directory);
+        ReadyNotifier.tell();
         log.info("Manager {} ({}) is ready: {}, gRPC {}, Raft {}", options.name(), nodeId, options.socketPath(),
                 options.grpcAddress(), options.raftAddress());
         if (init && known.isEmpty()) {
-            Welcome.of(options, nodeId).print(member.feed(), System.out);
+            JoinInstructions.of(options, nodeId).print(member.feed(), System.out);
         }
-        return untilItsEnd(member, manager, channels, managers, folder);
+        return untilItsEnd(member, manager, channels, managers, directory);
     }
 
-    private static CannotStartException disowned(Manager manager) {
-        return new CannotStartException(
+    private static StartupException disowned(ManagerServer manager) {
+        return new StartupException(
                 "the certificate of this manager is not good now, and it gets no other one: "
                         + manager.disowned().join());
     }
@@ -244,59 +244,59 @@ final class ManagerProcess {
     }
 
     /** It is alone, so whom it did not find is itself. */
-    private CannotStartException unfound(CannotStartException failure) {
-        return new CannotStartException(Statuses.line(failure) + "; if this machine has another address than "
+    private StartupException unfound(StartupException failure) {
+        return new StartupException(Statuses.line(failure) + "; if this machine has another address than "
                 + options.advertise()
                 + " now, move the manager with 'mure manager recover --force-new-cluster --advertise"
                 + " HOST'", failure.exitCode());
     }
 
     /** Nobody knows a member that was never admitted. The next start shall join as the first one did, wherever it is told to. */
-    private void forgetFailedJoin(DataFolder folder) throws RaftStartException, IOException {
-        RaftSettings settings = settings(folder);
+    private void forgetFailedJoin(DataDirectory directory) throws RaftStartException, IOException {
+        RaftSettings settings = settings(directory);
         Optional<RaftIdentity> known = RaftIdentity.load(settings);
         if (known.isPresent() && !known.get().isAdmitted(settings)) {
-            RaftIdentity.delete(retire(folder, known.get()));
+            RaftIdentity.delete(retire(directory, known.get()));
         }
     }
 
-    private RaftSettings settings(DataFolder folder) {
+    private RaftSettings settings(DataDirectory directory) {
         Duration election = Duration.ofMillis(options.electionTimeoutMillis());
-        return RaftSettings.of(folder.path(), options.bindHost(), options.raftPort(), options.raftAddress())
+        return RaftSettings.of(directory.path(), options.bindHost(), options.raftPort(), options.raftAddress())
                 .withElectionTimeout(election, election.multipliedBy(2))
                 .withSnapshots(SnapshotPolicy.ofEntries(options.snapshotEntries()));
     }
 
     /** A log that can't grow would end this manager at its first write. */
-    private static void requireSpace(DataFolder folder) throws CannotStartException, IOException {
-        long free = Files.getFileStore(folder.path()).getUsableSpace();
+    private static void requireSpace(DataDirectory directory) throws StartupException, IOException {
+        long free = Files.getFileStore(directory.path()).getUsableSpace();
         if (free < MIN_FREE_BYTES) {
-            throw new CannotStartException("only " + (free >> 20) + " MiB are free where " + folder.path()
+            throw new StartupException("only " + (free >> 20) + " MiB are free where " + directory.path()
                     + " lies: make room for at least " + (MIN_FREE_BYTES >> 20) + " MiB");
         }
     }
 
     private RaftMember member(RaftSettings settings, Optional<RaftIdentity> known, boolean init, List<String> managers,
             NodeIdentity self, DataKeys keys, PeerTls peers, ManagerChannels channels)
-            throws CannotStartException, RaftStartException, InterruptedException {
+            throws StartupException, RaftStartException, InterruptedException {
         if (known.isPresent()) {
             if (options.init() || !options.join().isEmpty()) {
                 log.info("{} belongs to cluster {} already: {} is ignored", settings.dataDir(), known.get().clusterId(),
                         options.init() ? "--init" : "--join");
             }
-            return RaftStart.restart(settings, peers, keys);
+            return RaftBootstrap.restart(settings, peers, keys);
         }
         if (init) {
-            return RaftStart.initialise(settings, peers, keys, self.clusterId(), self.nodeId());
+            return RaftBootstrap.initialise(settings, peers, keys, self.clusterId(), self.nodeId());
         }
         DescribeClusterResponse cluster = new JoinableCluster(channels, managers).describe(FIND_CLUSTER);
-        return RaftStart.join(settings, peers, keys, cluster.getClusterId(),
+        return RaftBootstrap.join(settings, peers, keys, cluster.getClusterId(),
                 UUID.fromString(cluster.getRaftGroupId()), self.nodeId());
     }
 
     /** Has this manager listed with its addresses, and admitted if it is new. Returns when that is applied here. */
     private void announce(RaftMember member, ManagerChannels channels, List<String> managers, DataKeys keys,
-            String nodeId) throws CannotStartException, InterruptedException {
+            String nodeId) throws StartupException, InterruptedException {
         AdmitManagerRequest request = AdmitManagerRequest.newBuilder()
                 .setClusterId(member.identity().clusterId())
                 .setNodeId(nodeId)
@@ -312,11 +312,11 @@ final class ManagerProcess {
         // Who is in the cluster knows the leader. Who is not asks somebody who is first: its own door would wait for a leader.
         List<String> askable = new ArrayList<>(managers);
         askable.add(voter ? 0 : askable.size(), options.grpcAddress());
-        Relisting.Announcement announcement =
+        Reregistration.Announcement announcement =
                 () -> new JoinableCluster(channels, askable).admit(request, keys, ADMISSION, member.died());
         // Who is alone asks itself, at its address: it may not have that any more.
         if (voter && member.voters().size() > 1 && RaftMembership.listed(member.feed().current(), request)) {
-            Relisting.whenNeeded(member, request, announcement);
+            Reregistration.whenNeeded(member, request, announcement);
         } else {
             announcement.make();
         }
@@ -326,10 +326,10 @@ final class ManagerProcess {
      * Waits until this manager can't go on, or shall not. One that has lost its vote hears that first, and then why.
      *
      * @return the exit code; empty if the node was made a worker
-     * @throws CannotStartException if the cluster does not know this manager by its key
+     * @throws StartupException if the cluster does not know this manager by its key
      */
-    private OptionalInt untilItsEnd(RaftMember member, Manager manager, ManagerChannels channels, List<String> managers,
-            DataFolder folder) throws CannotStartException, IOException, InterruptedException {
+    private OptionalInt untilItsEnd(RaftMember member, ManagerServer manager, ManagerChannels channels, List<String> managers,
+            DataDirectory directory) throws StartupException, IOException, InterruptedException {
         CompletableFuture<Void> departed = manager.departed();
         try {
             Object _ = CompletableFuture.anyOf(departed, member.died(), manager.disowned()).get();
@@ -340,17 +340,17 @@ final class ManagerProcess {
             manager.stop();
             throw disowned(manager);
         }
-        if (!departed.isDone() && member.died().join().kind() == DeathReason.Kind.REMOVED) {
+        if (!departed.isDone() && member.died().join().kind() == FatalReason.Kind.REMOVED) {
             List<String> others = others(member, managers);
             if (wasDemoted(manager, channels, others)) {
-                demoted(member, manager, folder, others);
+                demoted(member, manager, directory, others);
                 return OptionalInt.empty();
             }
         }
         if (departed.isDone()) {
-            return OptionalInt.of(leave(member, manager, folder));
+            return OptionalInt.of(leave(member, manager, directory));
         }
-        DeathReason reason = member.died().join();
+        FatalReason reason = member.died().join();
         if (exitCode.complete(reason.kind().exitCode())) {
             log.error("This manager ends: {}", reason.message());
             halt(reason.kind().exitCode());
@@ -359,7 +359,7 @@ final class ManagerProcess {
     }
 
     /** Whether a manager without a vote was made a worker; if not, it was removed, or leaves. Returns when that is known. */
-    private static boolean wasDemoted(Manager manager, ManagerChannels channels, List<String> others)
+    private static boolean wasDemoted(ManagerServer manager, ManagerChannels channels, List<String> others)
             throws InterruptedException {
         Deadline end = Deadline.in(DEPARTURE);
         while (!manager.departed().isDone() && !end.isOver()) {
@@ -389,11 +389,11 @@ final class ManagerProcess {
 
     private static Standing standing(ManagerChannels channels, List<String> others) {
         try {
-            return Standby.ask(channels, others)
+            return StandbyManager.ask(channels, others)
                     .filter(answer -> !answer.getStanding().getLeaving())
                     .map(ManagerProcess::standing)
                     .orElse(Standing.UNKNOWN);
-        } catch (CannotStartException e) {
+        } catch (StartupException e) {
             log.debug("No worker either: {}", e.getMessage());
             return Standing.NOBODY;
         }
@@ -408,43 +408,43 @@ final class ManagerProcess {
 
     /** The other managers, as far as they are known. */
     private List<String> others(RaftMember member, List<String> managers) {
-        Set<String> others = new LinkedHashSet<>(WantedMembership.managers(member.feed().current()));
+        Set<String> others = new LinkedHashSet<>(DesiredMembership.managers(member.feed().current()));
         others.addAll(managers);
         others.remove(options.grpcAddress());
         return List.copyOf(others);
     }
 
-    private void demoted(RaftMember member, Manager manager, DataFolder folder, List<String> others)
+    private void demoted(RaftMember member, ManagerServer manager, DataDirectory directory, List<String> others)
             throws IOException, InterruptedException {
         running.set(Optional.empty());
         manager.stop();
-        standBy(folder, member.identity(), others);
+        standBy(directory, member.identity(), others);
     }
 
     /** The folder is a worker's from now on; what the manager held is kept beside. */
-    private void standBy(DataFolder folder, RaftIdentity identity, List<String> managers) throws IOException {
-        new StandbyFile(folder).write(new StandbyFile.Note(managers, true));
-        log.info("This node was made a worker; what its manager held is kept in {}", retire(folder, identity));
+    private void standBy(DataDirectory directory, RaftIdentity identity, List<String> managers) throws IOException {
+        new StandbyFile(directory).write(new StandbyFile.Note(managers, true));
+        log.info("This node was made a worker; what its manager held is kept in {}", retire(directory, identity));
     }
 
-    private Path retire(DataFolder folder, RaftIdentity identity) throws IOException {
-        Path kept = identity.retire(settings(folder));
-        new KeyFile(folder, random).moveTo(kept);
+    private Path retire(DataDirectory directory, RaftIdentity identity) throws IOException {
+        Path kept = identity.retire(settings(directory));
+        new KeyFile(directory, random).moveTo(kept);
         return kept;
     }
 
-    private int leave(RaftMember member, Manager manager, DataFolder folder) throws InterruptedException {
+    private int leave(RaftMember member, ManagerServer manager, DataDirectory directory) throws InterruptedException {
         manager.stop();
         try {
-            if (member.feed().current().node(folder.nodeId(random)).filter(Node::hasSession).isEmpty()) {
-                new CredentialFile(folder).delete();
+            if (member.feed().current().node(directory.nodeId(random)).filter(Node::hasSession).isEmpty()) {
+                new CredentialFile(directory).delete();
             }
-            LastStart.forget(folder);
-            log.info("This node left the swarm; what it held is kept in {}", retire(folder, member.identity()));
+            LastStart.forget(directory);
+            log.info("This node left the swarm; what it held is kept in {}", retire(directory, member.identity()));
         } catch (IOException e) {
             log.error(
                     "This node left the swarm, but {} still names it as a member: empty it before the next start ({})",
-                    folder.path(), e.toString());
+                    directory.path(), e.toString());
         }
         halt(0);
         return 0;
@@ -454,7 +454,7 @@ final class ManagerProcess {
     private void stop() {
         exitCode.complete(0);
         try {
-            Optional<Manager> manager = running.get();
+            Optional<ManagerServer> manager = running.get();
             if (manager.isPresent()) {
                 manager.get().stop();
             }
@@ -467,7 +467,7 @@ final class ManagerProcess {
     /** Ends without another look at anything. A service can go on where root ran a manager by hand. */
     private void halt(int code) {
         try {
-            DataFolder.open(options.dataDir()).leaveToOwner();
+            DataDirectory.open(options.dataDir()).leaveToOwner();
         } catch (IOException e) {
             log.warn("Some of {} belongs to root now: {}", options.dataDir(), e.toString());
         }

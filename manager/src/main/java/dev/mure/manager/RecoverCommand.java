@@ -3,10 +3,10 @@ package dev.mure.manager;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.life.joining.ManagerCertificate;
 import dev.mure.manager.life.start.AdvertisedAddress;
-import dev.mure.manager.life.start.CannotStartException;
+import dev.mure.manager.life.start.StartupException;
 import dev.mure.manager.life.start.LastStart;
-import dev.mure.manager.life.start.WrongUsageException;
-import dev.mure.manager.life.unlocking.GivenUnlockKey;
+import dev.mure.manager.life.start.UsageException;
+import dev.mure.manager.life.unlocking.UnlockKeyOption;
 import dev.mure.manager.life.unlocking.StoredKeys;
 import dev.mure.manager.replication.raft.ForcedRecovery;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
@@ -15,7 +15,7 @@ import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.mends.PeerTls;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.UnlockKey;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.NodeAddress;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
@@ -69,47 +69,47 @@ final class RecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call()
-            throws CannotStartException, WrongUsageException, RaftStartException, IOException, InterruptedException {
+            throws StartupException, UsageException, RaftStartException, IOException, InterruptedException {
         Optional<String> host = AdvertisedAddress.given("--advertise", advertise);
         if (host.isPresent()) {
             AdvertisedAddress.requireFound(host.get());
         }
-        Path path = dataDir.orElseGet(DataFolder::defaultPath);
+        Path path = dataDir.orElseGet(DataDirectory::defaultPath);
         if (!Files.isDirectory(path)) {
-            throw new CannotStartException(path + " is not there: name the manager's folder with --data-dir");
+            throw new StartupException(path + " is not there: name the manager's folder with --data-dir");
         }
-        DataFolder folder = DataFolder.open(path);
-        Optional<FileLock> claimed = folder.lock("manager");
+        DataDirectory directory = DataDirectory.open(path);
+        Optional<FileLock> claimed = directory.lock("manager");
         if (claimed.isEmpty()) {
-            throw new CannotStartException("a manager runs on " + folder.path() + ": stop it first");
+            throw new StartupException("a manager runs on " + directory.path() + ": stop it first");
         }
         try {
-            return recover(folder, host);
+            return recover(directory, host);
         } finally {
             // To look at a log is to open it, which writes too.
-            folder.leaveToOwner();
+            directory.leaveToOwner();
         }
     }
 
-    private int recover(DataFolder folder, Optional<String> host)
-            throws CannotStartException, RaftStartException, IOException, InterruptedException {
-        NodeAddress before = RaftIdentity.addressIn(folder.path()).flatMap(NodeAddress::parse)
+    private int recover(DataDirectory directory, Optional<String> host)
+            throws StartupException, RaftStartException, IOException, InterruptedException {
+        NodeAddress before = RaftIdentity.addressIn(directory.path()).flatMap(NodeAddress::parse)
                 .orElse(new NodeAddress(AdvertisedAddress.LOOPBACK, ManagerCommand.RAFT_PORT));
-        RaftSettings settings = settings(folder, before);
+        RaftSettings settings = settings(directory, before);
         RaftIdentity identity = RaftIdentity.load(settings)
-                .orElseThrow(() -> new CannotStartException(
-                        folder.path() + " belongs to no cluster: there is nothing to recover"));
-        DataKeys keys = new StoredKeys(folder, new SecureRandom()).open(identity.clusterId(), unlockKey());
-        NodeTls tls = new NodeTls(ManagerCertificate.ofMember(folder));
+                .orElseThrow(() -> new StartupException(
+                        directory.path() + " belongs to no cluster: there is nothing to recover"));
+        DataKeys keys = new StoredKeys(directory, new SecureRandom()).open(identity.clusterId(), unlockKey());
+        NodeTls tls = new NodeTls(ManagerCertificate.ofMember(directory));
         PeerTls peers =
                 new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER)), certificate -> false);
         if (forceNewCluster) {
             NodeAddress next = new NodeAddress(host.orElse(before.host()), raftPort.orElse(before.port()));
-            describe(ForcedRecovery.forceNewCluster(settings, settings(folder, next), peers, keys));
+            describe(ForcedRecovery.forceNewCluster(settings, settings(directory, next), peers, keys));
             out.println("This manager is the only one. Start it as usual, and join new ones.");
             if (!next.host().equals(before.host())) {
                 out.println("Restart the agents on other machines once with --join "
-                        + new NodeAddress(next.host(), LastStart.in(folder.path()).grpcPort()
+                        + new NodeAddress(next.host(), LastStart.in(directory.path()).grpcPort()
                                 .orElse(ManagerCommand.GRPC_PORT))
                         + ": their tasks go on, and they are waited for for five minutes.");
             }
@@ -120,16 +120,16 @@ final class RecoverCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static RaftSettings settings(DataFolder folder, NodeAddress address) {
-        return RaftSettings.of(folder.path(), AdvertisedAddress.bindHost(address.host()), address.port(),
+    private static RaftSettings settings(DataDirectory directory, NodeAddress address) {
+        return RaftSettings.of(directory.path(), AdvertisedAddress.bindHost(address.host()), address.port(),
                 address.toString());
     }
 
-    private Optional<UnlockKey> unlockKey() throws CannotStartException {
+    private Optional<UnlockKey> unlockKey() throws StartupException {
         try {
-            return GivenUnlockKey.find(unlockKeyFile, System.getenv());
+            return UnlockKeyOption.find(unlockKeyFile, System.getenv());
         } catch (IllegalArgumentException e) {
-            throw new CannotStartException(Statuses.line(e));
+            throw new StartupException(Statuses.line(e));
         }
     }
 

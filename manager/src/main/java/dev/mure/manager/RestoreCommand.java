@@ -5,15 +5,15 @@ import dev.mure.backup.Passphrase;
 import dev.mure.backup.PassphrasePrompt;
 import dev.mure.backup.UnreadableBackupException;
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.life.recovery.RestoredFolder;
+import dev.mure.manager.life.recovery.RestoredDirectory;
 import dev.mure.manager.life.start.AdvertisedAddress;
-import dev.mure.manager.life.start.CannotStartException;
-import dev.mure.manager.life.start.WrongUsageException;
+import dev.mure.manager.life.start.StartupException;
+import dev.mure.manager.life.start.UsageException;
 import dev.mure.manager.replication.backup.BackupContent;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.UnsupportedEntryException;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.HostName;
 import dev.mure.v1.BackupHeader;
 import java.io.IOException;
@@ -87,12 +87,12 @@ final class RestoreCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws CannotStartException, WrongUsageException, RaftStartException, IOException {
+    public Integer call() throws StartupException, UsageException, RaftStartException, IOException {
         requireSane();
-        RestoredFolder folder =
-                new RestoredFolder(dataDir.orElseGet(DataFolder::defaultPath), ownAddress(), raftPort);
+        RestoredDirectory directory =
+                new RestoredDirectory(dataDir.orElseGet(DataDirectory::defaultPath), ownAddress(), raftPort);
         if (!check) {
-            folder.requireEmpty();
+            directory.requireEmpty();
         }
         BackupReader backup = open();
         ClusterState saved = content(backup);
@@ -100,14 +100,14 @@ final class RestoreCommand implements Callable<Integer> {
         if (check) {
             out.println("The backup is whole.");
         } else {
-            String nodeId = folder.write(saved, HostName.ofThisMachine(), new SecureRandom(), clock.instant(),
+            String nodeId = directory.write(saved, HostName.ofThisMachine(), new SecureRandom(), clock.instant(),
                     Duration.ofSeconds(waitSeconds));
             out.println("Restored as manager " + nodeId + ". Start it as usual, and join new ones.");
         }
         return 0;
     }
 
-    private String ownAddress() throws WrongUsageException {
+    private String ownAddress() throws UsageException {
         Optional<String> host = AdvertisedAddress.given("--advertise", advertise);
         if (host.isPresent()) {
             AdvertisedAddress.requireFound(host.get());
@@ -115,46 +115,46 @@ final class RestoreCommand implements Callable<Integer> {
         return host.orElse(AdvertisedAddress.LOOPBACK);
     }
 
-    private void requireSane() throws WrongUsageException {
+    private void requireSane() throws UsageException {
         if (raftPort < 1 || raftPort > 65_535) {
-            throw new WrongUsageException("--raft-port " + raftPort + " must be from 1 to 65535");
+            throw new UsageException("--raft-port " + raftPort + " must be from 1 to 65535");
         }
         if (waitSeconds < 0 || waitSeconds > MAX_WAIT_SECONDS) {
-            throw new WrongUsageException(
+            throw new UsageException(
                     "--wait-for-agents " + waitSeconds + " must be from 0 to " + MAX_WAIT_SECONDS + " seconds");
         }
         if (askPassphrase && passphraseFile.isPresent()) {
-            throw new WrongUsageException("--passphrase asks for what --passphrase-file names: give one of them");
+            throw new UsageException("--passphrase asks for what --passphrase-file names: give one of them");
         }
     }
 
-    private BackupReader open() throws CannotStartException, IOException {
+    private BackupReader open() throws StartupException, IOException {
         if (!Files.isRegularFile(file)) {
-            throw new CannotStartException(file + " is not there, or no file");
+            throw new StartupException(file + " is not there, or no file");
         }
         try {
             return BackupReader.open(file);
         } catch (UnreadableBackupException e) {
-            throw new CannotStartException(file + " " + Statuses.line(e));
+            throw new StartupException(file + " " + Statuses.line(e));
         }
     }
 
-    private ClusterState content(BackupReader backup) throws CannotStartException {
+    private ClusterState content(BackupReader backup) throws StartupException {
         try (InputStream in = backup.content(passphrase(backup))) {
             return BackupContent.read(backup.header(), in);
         } catch (IOException | UnsupportedEntryException e) {
-            throw new CannotStartException(file + " " + Statuses.line(e));
+            throw new StartupException(file + " " + Statuses.line(e));
         }
     }
 
-    private Optional<Passphrase> passphrase(BackupReader backup) throws CannotStartException {
+    private Optional<Passphrase> passphrase(BackupReader backup) throws StartupException {
         if (!backup.sealed()) {
             return Optional.empty();
         }
         try {
             return askPassphrase ? Optional.of(Passphrase.asked(prompt)) : passphraseFile.map(Passphrase::ofFile);
         } catch (IllegalArgumentException e) {
-            throw new CannotStartException(Statuses.line(e));
+            throw new StartupException(Statuses.line(e));
         }
     }
 

@@ -10,7 +10,7 @@ import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.ConsoleAppender;
-import dev.mure.manager.life.start.LogTerm;
+import dev.mure.manager.life.start.RaftTermConverter;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -26,18 +26,18 @@ class LogLineTest {
     @AfterEach
     void forget() {
         System.clearProperty("mure.node");
-        LogTerm.follow(() -> 0);
+        RaftTermConverter.follow(() -> 0);
     }
 
     @Test
     void aLineHasTheNodeTheTermAndTheRequest() throws Exception {
         System.setProperty("mure.node", "m1");
-        LogTerm.follow(() -> 7);
+        RaftTermConverter.follow(() -> 7);
         PatternLayoutEncoder encoder = encoder();
         assertThat(line(encoder)).matches("\\S+ INFO  m1 term=7 LeaderTerms - Term 7 is open\\R");
         mdc.put("request", "4711");
         assertThat(line(encoder)).matches("\\S+ INFO  m1 term=7 request=4711 LeaderTerms - Term 7 is open\\R");
-        LogTerm.follow(() -> 8);
+        RaftTermConverter.follow(() -> 8);
         assertThat(line(encoder)).contains(" m1 term=8 ");
     }
 
@@ -45,7 +45,7 @@ class LogLineTest {
         context.setMDCAdapter(mdc);
         JoranConfigurator configurator = new JoranConfigurator();
         configurator.setContext(context);
-        URL file = Objects.requireNonNull(LogTerm.class.getResource("/logback.xml"));
+        URL file = Objects.requireNonNull(RaftTermConverter.class.getResource("/logback.xml"));
         configurator.doConfigure(file);
         ConsoleAppender<?> stderr =
                 (ConsoleAppender<?>) Objects

@@ -3,7 +3,7 @@ package dev.mure.manager;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.doors.api.TestTrust;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.NodeRole;
 import java.io.ByteArrayOutputStream;
@@ -52,21 +52,21 @@ class ManagerMainTest {
     }
 
     @Test
-    void aDamagedFolderIsOneLine() throws IOException {
-        Path folder = Files.createDirectory(dir.resolve("damaged"));
-        Files.writeString(folder.resolve("raft-identity"), "nonsense");
+    void aDamagedDirectoryIsOneLine() throws IOException {
+        Path directory = Files.createDirectory(dir.resolve("damaged"));
+        Files.writeString(directory.resolve("raft-identity"), "nonsense");
 
-        assertThat(said(List.of("--data-dir", folder.toString()), 1)).contains("raft-identity is damaged");
+        assertThat(said(List.of("--data-dir", directory.toString()), 1)).contains("raft-identity is damaged");
     }
 
     @Test
-    void onAWorkersFolderNoNewClusterIsAdvised() throws Exception {
-        DataFolder folder = DataFolder.open(dir.resolve("worker"));
-        new CredentialFile(folder).write(new TestTrust("0cluster00000000000000000").credentials("w1", NodeRole.WORKER));
+    void onAWorkersDirectoryNoNewClusterIsAdvised() throws Exception {
+        DataDirectory directory = DataDirectory.open(dir.resolve("worker"));
+        new CredentialFile(directory).write(new TestTrust("0cluster00000000000000000").credentials("w1", NodeRole.WORKER));
         // A process that got as far as this ends its JVM itself.
         Process manager = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
-                ManagerMain.class.getName(), "--data-dir", folder.path().toString(), "--advertise", "127.0.0.1",
+                ManagerMain.class.getName(), "--data-dir", directory.path().toString(), "--advertise", "127.0.0.1",
                 "--grpc-port", freePort(), "--raft-port", freePort()).redirectErrorStream(true).start();
 
         assertThat(new String(manager.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
@@ -81,12 +81,12 @@ class ManagerMainTest {
     }
 
     private void assertRefused(String arguments, int exitCode, String message) throws IOException {
-        Path folder = dir.resolve("node");
-        List<String> command = new ArrayList<>(List.of("--data-dir", folder.toString()));
+        Path directory = dir.resolve("node");
+        List<String> command = new ArrayList<>(List.of("--data-dir", directory.toString()));
         command.addAll(List.of(arguments.split(" ", -1)));
 
         assertThat(said(command, exitCode)).contains(message);
-        assertThat(folder).doesNotExist();
+        assertThat(directory).doesNotExist();
     }
 
     private static String said(List<String> arguments, int exitCode) {

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.mure.backup.BackupWriter;
 import dev.mure.backup.Passphrase;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.life.joining.ManagerCertificate;
 import dev.mure.manager.replication.backup.BackupContent;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.Credentials;
 import dev.mure.v1.BackupHeader;
 import dev.mure.v1.Cluster;
@@ -59,31 +59,31 @@ class RestoreCommandTest {
     void save() throws IOException {
         data = dir.resolve("data");
         file = dir.resolve("backup");
-        write(FakeManager.TRUST.inState(), Optional.empty());
+        write(InMemoryManager.TRUST.inState(), Optional.empty());
     }
 
     @Test
     void makesAManagerWithACertificateOfTheOldAuthority() throws Exception {
         Run run = restore("--raft-port", "4711");
         assertThat(run.exitCode()).as("%s", run).isZero();
-        String nodeId = DataFolder.open(data).nodeId(new SecureRandom());
-        assertThat(run.out()).startsWith("Cluster:    " + FakeManager.CLUSTER_ID
+        String nodeId = DataDirectory.open(data).nodeId(new SecureRandom());
+        assertThat(run.out()).startsWith("Cluster:    " + InMemoryManager.CLUSTER_ID
                 + "\nTaken:      2023-11-14T22:13:20Z at index 1 by"
                 + " Mure 9\nHolds:      0 nodes, 0 services, 0 tasks\nPassphrase: none, its content is in clear\n")
                 .contains("Restored as manager " + nodeId);
-        Credentials credentials = ManagerCertificate.ofMember(DataFolder.open(data));
+        Credentials credentials = ManagerCertificate.ofMember(DataDirectory.open(data));
         assertThat(credentials.identity().nodeId()).isEqualTo(nodeId);
-        assertThat(credentials.root().encoded()).isEqualTo(FakeManager.TRUST.authority.root().encoded());
+        assertThat(credentials.root().encoded()).isEqualTo(InMemoryManager.TRUST.authority.root().encoded());
         RaftIdentity identity = RaftIdentity.load(RaftSettings.of(data, "127.0.0.1", 4711, "127.0.0.1:4711"))
                 .orElseThrow();
-        assertThat(identity.clusterId()).isEqualTo(FakeManager.CLUSTER_ID);
+        assertThat(identity.clusterId()).isEqualTo(InMemoryManager.CLUSTER_ID);
         assertThat(identity.peerId()).startsWith(nodeId + "-");
     }
 
     /** The service runs as a user of its own, and these commands are typed by root. */
     @Test
     @EnabledIfSystemProperty(named = "user.name", matches = "root")
-    void whatIsRestoredAndRecoveredBelongsToTheOwnerOfTheFolder() throws IOException {
+    void whatIsRestoredAndRecoveredBelongsToTheOwnerOfTheDirectory() throws IOException {
         UserPrincipal owner = dir.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
         Files.setOwner(Files.createDirectory(data), owner);
 
@@ -94,9 +94,9 @@ class RestoreCommandTest {
         assertThat(ownersIn(data)).containsExactly(owner);
     }
 
-    private static Set<UserPrincipal> ownersIn(Path folder) throws IOException {
+    private static Set<UserPrincipal> ownersIn(Path directory) throws IOException {
         Set<UserPrincipal> owners = new HashSet<>();
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.toList()) {
                 owners.add(Files.getOwner(file));
             }
@@ -114,7 +114,7 @@ class RestoreCommandTest {
 
     @Test
     void opensASealedOne() throws IOException {
-        write(FakeManager.TRUST.inState(), Optional.of(RIGHT));
+        write(InMemoryManager.TRUST.inState(), Optional.of(RIGHT));
         Path right = Files.writeString(dir.resolve("right"), "correct horse\n");
         Path wrong = Files.writeString(dir.resolve("wrong"), "correct house\n");
         assertRefused(restore(), "is sealed with a passphrase: name its file with --passphrase-file");
@@ -137,7 +137,7 @@ class RestoreCommandTest {
     }
 
     @Test
-    void refusesAFolderThatHoldsSomething() throws IOException {
+    void refusesADirectoryThatHoldsSomething() throws IOException {
         Files.createDirectories(data);
         Path kept = Files.writeString(data.resolve("kept"), "kept");
         Run run = restore();
@@ -189,7 +189,7 @@ class RestoreCommandTest {
     private void write(ClusterTrust trust, Optional<Passphrase> passphrase) throws IOException {
         ClusterState state = Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder()
                 .addMutations(Mutation.newBuilder()
-                        .setPutCluster(Cluster.newBuilder().setId(FakeManager.CLUSTER_ID).setEpoch(1).setTrust(trust)))
+                        .setPutCluster(Cluster.newBuilder().setId(InMemoryManager.CLUSTER_ID).setEpoch(1).setTrust(trust)))
                 .build()).state();
         BackupHeader header = BackupContent.header(state, Instant.ofEpochSecond(1_700_000_000), "9");
         ByteArrayOutputStream content = new ByteArrayOutputStream();

@@ -13,11 +13,11 @@ import dev.mure.manager.life.joining.NewCluster;
 import dev.mure.manager.life.start.ManagerOptions;
 import dev.mure.manager.life.unlocking.StoredKeys;
 import dev.mure.manager.replication.raft.RaftMember;
-import dev.mure.manager.replication.raft.RaftStart;
+import dev.mure.manager.replication.raft.RaftBootstrap;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.mends.PeerTls;
 import dev.mure.manager.replication.vault.DataKeys;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.RandomId;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.CredentialFile;
@@ -59,37 +59,37 @@ class ReturningManagersTest {
     private Path dir;
 
     /** What there is of a manager as long as it runs. */
-    private record Running(NodeTls tls, RaftMember raft, Manager manager) {}
+    private record Running(NodeTls tls, RaftMember raft, ManagerServer manager) {}
 
     /** A manager in this process, from one start to the next. */
     private final class Member {
 
-        private final DataFolder folder;
+        private final DataDirectory directory;
         private final String nodeId;
         private final ManagerOptions options;
         private Running now;
 
         Member(String name) throws Exception {
-            folder = DataFolder.open(dir.resolve(name));
-            nodeId = folder.nodeId(random);
-            options = new ManagerOptions(folder.path(), name, Optional.empty(), LOOPBACK, freePort(), freePort(),
+            directory = DataDirectory.open(dir.resolve(name));
+            nodeId = directory.nodeId(random);
+            options = new ManagerOptions(directory.path(), name, Optional.empty(), LOOPBACK, freePort(), freePort(),
                     Optional.empty(), List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, false,
                     List.of(),
                     Optional.empty(), false, Optional.empty());
             if (members.isEmpty()) {
                 String clusterId = RandomId.next(random);
                 ManagerEnrolment.Enrolled founded =
-                        new NewCluster(folder, name, false, random).found(clusterId, nodeId, Instant.now());
+                        new NewCluster(directory, name, false, random).found(clusterId, nodeId, Instant.now());
                 now = run(founded.credentials(), founded.keys(),
-                        (peers, _) -> RaftStart.initialise(settings(), peers, founded.keys(), clusterId, nodeId));
+                        (peers, _) -> RaftBootstrap.initialise(settings(), peers, founded.keys(), clusterId, nodeId));
             } else {
-                Credentials credentials = new JoinRequest(folder, nodeId, name, Optional.of(NodeRole.MANAGER),
+                Credentials credentials = new JoinRequest(directory, nodeId, name, Optional.of(NodeRole.MANAGER),
                         token(), List.of(members.getFirst().options.grpcAddress())).join(SOON).credentials();
                 DataKeys keys = keys(credentials);
                 now = run(credentials, keys, (peers, channels) -> {
                     DescribeClusterResponse cluster = new JoinableCluster(channels,
                             List.of(members.getFirst().options.grpcAddress())).describe(SOON);
-                    return RaftStart.join(settings(), peers, keys, cluster.getClusterId(),
+                    return RaftBootstrap.join(settings(), peers, keys, cluster.getClusterId(),
                             UUID.fromString(cluster.getRaftGroupId()), nodeId);
                 });
             }
@@ -109,7 +109,7 @@ class ReturningManagersTest {
                     begin.with(new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER), listed::manages),
                             listed::removed), channels);
             listed.follow(raft.feed());
-            Manager manager = new Manager(options, folder, tls, keys, raft, channels, this::others, random);
+            ManagerServer manager = new ManagerServer(options, directory, tls, keys, raft, channels, this::others, random);
             manager.start();
             if (!raft.isVoter(raft.peerId()) || members.isEmpty()) {
                 new JoinableCluster(channels, List.of(members.isEmpty()
@@ -120,14 +120,14 @@ class ReturningManagersTest {
         }
 
         void restart() throws Exception {
-            Credentials credentials = new CredentialFile(folder).read().orElseThrow();
+            Credentials credentials = new CredentialFile(directory).read().orElseThrow();
             DataKeys keys = keys(credentials);
-            now = run(credentials, keys, (peers, _) -> RaftStart.restart(settings(), peers, keys));
+            now = run(credentials, keys, (peers, _) -> RaftBootstrap.restart(settings(), peers, keys));
         }
 
         /** A certificate for the same key, but of that time. */
         void date(Instant issued) throws Exception {
-            CredentialFile file = new CredentialFile(folder);
+            CredentialFile file = new CredentialFile(directory);
             Credentials present = file.read().orElseThrow();
             file.write(Credentials.of(present.key(),
                     authority().issue(present.certificate().getPublicKey(), present.identity(), random, issued),
@@ -139,12 +139,12 @@ class ReturningManagersTest {
         }
 
         private DataKeys keys(Credentials credentials) throws Exception {
-            return new StoredKeys(folder, random).open(credentials.identity().clusterId(), Optional.empty());
+            return new StoredKeys(directory, random).open(credentials.identity().clusterId(), Optional.empty());
         }
 
         /** Patient, for a machine whose cores are all busy. */
         private RaftSettings settings() {
-            return RaftSettings.of(folder.path(), LOOPBACK, options.raftPort(), options.raftAddress())
+            return RaftSettings.of(directory.path(), LOOPBACK, options.raftPort(), options.raftAddress())
                     .withElectionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2));
         }
 
@@ -208,7 +208,7 @@ class ReturningManagersTest {
         await("new certificates").atMost(SOON).until(
                 () -> members.stream().allMatch(member -> member.now.tls().credentials().isGood(Instant.now())));
         assertThat(members).allSatisfy(
-                member -> assertThat(new CredentialFile(member.folder).read())
+                member -> assertThat(new CredentialFile(member.directory).read())
                         .contains(member.now.tls().credentials()));
     }
 }

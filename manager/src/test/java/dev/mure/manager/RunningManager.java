@@ -6,11 +6,11 @@ import dev.mure.manager.life.joining.ManagerEnrolment;
 import dev.mure.manager.life.joining.NewCluster;
 import dev.mure.manager.life.start.ManagerOptions;
 import dev.mure.manager.replication.raft.RaftMember;
-import dev.mure.manager.replication.raft.RaftStart;
+import dev.mure.manager.replication.raft.RaftBootstrap;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.mends.PeerTls;
 import dev.mure.manager.replication.vault.DataKeys;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.ManagerSocket;
 import dev.mure.node.RandomId;
 import dev.mure.trust.NodeRole;
@@ -33,10 +33,10 @@ final class RunningManager {
 
     private static final String LOOPBACK = "127.0.0.1";
 
-    private final Manager manager;
+    private final ManagerServer manager;
     private final Path socket;
 
-    private RunningManager(Manager manager, Path socket) {
+    private RunningManager(ManagerServer manager, Path socket) {
         this.manager = manager;
         this.socket = socket;
     }
@@ -44,30 +44,30 @@ final class RunningManager {
     /** On an empty folder, with a good certificate. */
     static RunningManager start(Path dir) throws Exception {
         SecureRandom random = new SecureRandom();
-        DataFolder folder = DataFolder.open(dir);
-        String nodeId = folder.nodeId(random);
+        DataDirectory directory = DataDirectory.open(dir);
+        String nodeId = directory.nodeId(random);
         String clusterId = RandomId.next(random);
         ManagerEnrolment.Enrolled founded =
-                new NewCluster(folder, "m1", false, random).found(clusterId, nodeId, Instant.now());
-        return start(folder, new NodeTls(founded.credentials()), founded.keys(), clusterId, nodeId, random);
+                new NewCluster(directory, "m1", false, random).found(clusterId, nodeId, Instant.now());
+        return start(directory, new NodeTls(founded.credentials()), founded.keys(), clusterId, nodeId, random);
     }
 
-    static RunningManager start(DataFolder folder, NodeTls tls, DataKeys keys, String clusterId, String nodeId,
+    static RunningManager start(DataDirectory directory, NodeTls tls, DataKeys keys, String clusterId, String nodeId,
             SecureRandom random) throws Exception {
         int raftPort = freePort();
-        ManagerOptions options = new ManagerOptions(folder.path(), "m1", Optional.empty(), LOOPBACK, freePort(),
+        ManagerOptions options = new ManagerOptions(directory.path(), "m1", Optional.empty(), LOOPBACK, freePort(),
                 raftPort, Optional.empty(), List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, true,
                 List.of(),
                 Optional.empty(), false,
                 Optional.empty());
-        RaftMember member = RaftStart.initialise(
-                RaftSettings.of(folder.path(), LOOPBACK, raftPort, options.raftAddress()),
+        RaftMember member = RaftBootstrap.initialise(
+                RaftSettings.of(directory.path(), LOOPBACK, raftPort, options.raftAddress()),
                 new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER)), certificate -> false),
                 keys, clusterId, nodeId);
-        Manager manager = new Manager(options, folder, tls, keys, member,
+        ManagerServer manager = new ManagerServer(options, directory, tls, keys, member,
                 new ManagerChannels(GrpcTls.client(tls), System::nanoTime), List::of, random);
         manager.start();
-        return new RunningManager(manager, folder.resolve(ManagerSocket.NAME));
+        return new RunningManager(manager, directory.resolve(ManagerSocket.NAME));
     }
 
     /** What its HTTP door answers. */

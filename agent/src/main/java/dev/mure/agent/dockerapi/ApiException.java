@@ -16,7 +16,7 @@ final class ApiException extends IOException {
     }
 
     /** Repeats the error of a backend. */
-    ApiException(Response error) {
+    ApiException(ProxyResponse error) {
         this(error.status(), error.message());
     }
 
@@ -24,7 +24,7 @@ final class ApiException extends IOException {
         return new ApiException(HttpResponseStatus.SERVICE_UNAVAILABLE, message);
     }
 
-    Response response() {
-        return Response.error(HttpResponseStatus.valueOf(status), String.valueOf(getMessage()));
+    ProxyResponse response() {
+        return ProxyResponse.error(HttpResponseStatus.valueOf(status), String.valueOf(getMessage()));
     }
 }

@@ -33,8 +33,8 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
     /** A response whose body is still to be read from the channel. */
     record Exchange(HttpResponse head, BlockingChannel channel) implements AutoCloseable {
 
-        Response readAll() throws IOException {
-            return new Response(head.status(), head.headers(),
+        ProxyResponse readAll() throws IOException {
+            return new ProxyResponse(head.status(), head.headers(),
                     new String(channel.readBody(MAX_BODY_BYTES), StandardCharsets.UTF_8));
         }
 
@@ -62,7 +62,7 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
     }
 
     /** Sends a request on a new connection and reads the whole response. */
-    Response call(Request request) throws ApiException {
+    ProxyResponse call(ProxyRequest request) throws ApiException {
         try (Exchange exchange = open(request)) {
             return exchange.readAll();
         } catch (IOException e) {
@@ -71,7 +71,7 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
     }
 
     /** Sends a request on a new connection and reads the head of the response. */
-    Exchange open(Request request) throws ApiException {
+    Exchange open(ProxyRequest request) throws ApiException {
         BlockingChannel channel = connect(new HttpClientCodec());
         try {
             return send(request, channel);
@@ -81,7 +81,7 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
     }
 
     /** Sends a request on an open connection, which is closed on failure. */
-    Exchange send(Request request, BlockingChannel channel) throws IOException {
+    Exchange send(ProxyRequest request, BlockingChannel channel) throws IOException {
         try {
             channel.setTimeout(timeout);
             channel.write(request.toMessage());

@@ -46,7 +46,7 @@ final class ClientConnection {
     }
 
     /** Reads the next request, with its body unless it is to be tunnelled. Empty when no more will come. */
-    Optional<Request> readRequest() throws IOException {
+    Optional<ProxyRequest> readRequest() throws IOException {
         idle = current.isPresent();
         if (!keepAlive || (idle && shutdown.isDone())) {
             return Optional.empty();
@@ -60,8 +60,8 @@ final class ClientConnection {
             if (current.isEmpty()) {
                 return Optional.empty();
             }
-            Request request = Request.of(current.get());
-            return Optional.of(Route.of(request) == Route.ENGINE ? request : request.withBody(readBody(current.get())));
+            ProxyRequest request = ProxyRequest.of(current.get());
+            return Optional.of(RequestRoute.of(request) == RequestRoute.ENGINE ? request : request.withBody(readBody(current.get())));
         } catch (BlockingChannel.MalformedException e) {
             throw new ApiException(HttpResponseStatus.BAD_REQUEST, "malformed HTTP request: " + e.getMessage());
         }
@@ -79,7 +79,7 @@ final class ClientConnection {
         return body;
     }
 
-    void respond(Response response) throws IOException {
+    void respond(ProxyResponse response) throws IOException {
         byte[] body = response.body().getBytes(StandardCharsets.UTF_8);
         boolean headOnly = current.filter(request -> request.method().equals(HttpMethod.HEAD)).isPresent();
         FullHttpResponse message = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, response.status(),
@@ -90,7 +90,7 @@ final class ClientConnection {
     }
 
     /** Reports an error, or cuts off a response that has already begun. */
-    void fail(Response error) throws IOException {
+    void fail(ProxyResponse error) throws IOException {
         if (responding) {
             keepAlive = false;
         } else {
@@ -129,7 +129,7 @@ final class ClientConnection {
      * Hands the rest of the connection to the engine, byte for byte, so that upgrades, HTTP/2 and endpoints of future
      * engines work. The engine sees a half-close only when the client sends one: it cancels the request then.
      */
-    void tunnel(Request request, Backend backend) throws IOException {
+    void tunnel(ProxyRequest request, Backend backend) throws IOException {
         try (BlockingChannel engine = backend.connect(new HttpRequestEncoder())) {
             responding = true;
             engine.write(request.toTunnelHead());

@@ -4,7 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import dev.mure.agent.names.MachineServers;
+import dev.mure.agent.names.HostResolvers;
 import dev.mure.agent.runtime.docker.EngineSocket;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ final class ContainerHandler {
         this.socket = socket;
     }
 
-    Response create(Request request) throws IOException {
+    ProxyResponse create(ProxyRequest request) throws IOException {
         Optional<JsonObject> given = JsonFields.parseObject(request.text());
         if (given.isEmpty()) {
             return backends.engine().call(request);
@@ -35,17 +35,17 @@ final class ContainerHandler {
         JsonObject container = given.get().deepCopy();
         resolveNetworks(container, new NetworkResolver(backends));
         if (ContainerDns.isCandidate(container)) {
-            ContainerDns.add(container, EngineNetworks.list(backends.engine()), MachineServers::forContainers);
+            ContainerDns.add(container, EngineNetworks.list(backends.engine()), HostResolvers::forContainers);
         }
         replaceSocketMounts(container, socket);
         return backends.engine().call(container.equals(given.get()) ? request : request.withText(container.toString()));
     }
 
-    Response list(Request request) throws ApiException {
-        Filters filters = Filters.of(request);
+    ProxyResponse list(ProxyRequest request) throws ApiException {
+        FilterParameter filters = FilterParameter.of(request);
         Optional<Boolean> isTask = filters.flag(IS_TASK);
-        Request forEngine = isTask.isEmpty() ? request : filters.without(IS_TASK).applyTo(request);
-        Response response = inspect(filters.get("network").isEmpty()
+        ProxyRequest forEngine = isTask.isEmpty() ? request : filters.without(IS_TASK).applyTo(request);
+        ProxyResponse response = inspect(filters.get("network").isEmpty()
                 ? forEngine
                 : EngineNetworks.list(backends.engine()).withBridgesInFilter(forEngine));
         if (isTask.isEmpty()) {
@@ -59,8 +59,8 @@ final class ContainerHandler {
         return response.withJson(matching);
     }
 
-    Response inspect(Request request) throws ApiException {
-        Response response = backends.engine().call(request);
+    ProxyResponse inspect(ProxyRequest request) throws ApiException {
+        ProxyResponse response = backends.engine().call(request);
         if (!EngineNetworks.mentionsId(response.body(), NETWORK_ID) && !ContainerDns.mayHaveServers(response.body())) {
             return response;
         }

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The listening socket at which a node serves Docker's API. Containers mount the file's inode, not its path, so the
- * socket must outlive the agent: systemd holds it for the packaged unit, a {@link SocketKeeper} otherwise.
+ * socket must outlive the agent: systemd holds it for the packaged unit, a {@link SocketHolder} otherwise.
  */
 public final class DockerSocket {
 
@@ -63,7 +63,7 @@ public final class DockerSocket {
         if (path.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES) {
             throw new IOException("the path of " + path + " is longer than " + MAX_PATH_BYTES + " characters");
         }
-        Optional<Socket> adopted = SocketKeeper.adopt(path);
+        Optional<Socket> adopted = SocketHolder.adopt(path);
         return new DockerSocket(path, adopted.isPresent() ? adopted.get() : bind(path), adopted.isPresent());
     }
 
@@ -90,7 +90,7 @@ public final class DockerSocket {
     public synchronized Path forContainer() {
         if (!kept) {
             try {
-                SocketKeeper.start(path, socket);
+                SocketHolder.start(path, socket);
                 kept = true;
             } catch (IOException e) {
                 log.warn("Cannot start the keeper of {}; containers lose the socket when this agent exits: {}", path,

@@ -1,6 +1,6 @@
 package dev.mure.agent.dockerapi;
 
-import dev.mure.agent.traffic.connections.Passages;
+import dev.mure.agent.traffic.connections.ConnectionLimiter;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
@@ -39,8 +39,8 @@ public final class DockerSocketProxy implements AutoCloseable {
     private final DockerSocket socket;
     private final Optional<Path> engine;
     private final Path dataDir;
-    private final Timeouts timeouts;
-    private final Passages slots = new Passages(MAX_CLIENTS);
+    private final ProxyTimeouts timeouts;
+    private final ConnectionLimiter slots = new ConnectionLimiter(MAX_CLIENTS);
     private final Set<ClientConnection> clients = ConcurrentHashMap.newKeySet();
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1,
             new DefaultThreadFactory("docker-socket", true), EpollIoHandler.newFactory());
@@ -53,10 +53,10 @@ public final class DockerSocketProxy implements AutoCloseable {
      * @param dataDir the data directory, in which the node's manager has its socket
      */
     public DockerSocketProxy(DockerSocket socket, Optional<Path> engine, Path dataDir) {
-        this(socket, engine, dataDir, Timeouts.DEFAULT);
+        this(socket, engine, dataDir, ProxyTimeouts.DEFAULT);
     }
 
-    DockerSocketProxy(DockerSocket socket, Optional<Path> engine, Path dataDir, Timeouts timeouts) {
+    DockerSocketProxy(DockerSocket socket, Optional<Path> engine, Path dataDir, ProxyTimeouts timeouts) {
         this.socket = socket;
         this.engine = engine;
         this.dataDir = dataDir;

@@ -53,10 +53,10 @@ record EngineNetworks(List<EngineNetwork> all) {
     }
 
     static EngineNetworks list(Backend engine) throws ApiException {
-        return of(engine.call(Request.get("/networks")).orThrow());
+        return of(engine.call(ProxyRequest.get("/networks")).orThrow());
     }
 
-    static EngineNetworks of(Response list) {
+    static EngineNetworks of(ProxyResponse list) {
         return new EngineNetworks(JsonFields.objects(list.json()).stream().map(EngineNetwork::new).toList());
     }
 
@@ -98,8 +98,8 @@ record EngineNetworks(List<EngineNetwork> all) {
     }
 
     /** Extends a {@code network} filter by the bridges of the overlay networks whose ids it has. */
-    Request withBridgesInFilter(Request request) throws ApiException {
-        Filters filters = Filters.of(request);
+    ProxyRequest withBridgesInFilter(ProxyRequest request) throws ApiException {
+        FilterParameter filters = FilterParameter.of(request);
         List<String> ids = bridges().stream()
                 .filter(bridge -> filters.get("network").stream().anyMatch(bridge.clusterId()::startsWith))
                 .map(EngineNetwork::id)

@@ -34,16 +34,16 @@ final class EventStream {
     }
 
     /** False if the filters leave only the engine's events, which must not depend on the manager. */
-    static boolean includesCluster(Filters filters) {
+    static boolean includesCluster(FilterParameter filters) {
         return filters.allows("type", CLUSTER_TYPES::contains) && filters.allows("scope", "swarm"::equals)
                 && Stream.of("container", "image", "volume", "plugin", "daemon")
                         .allMatch(key -> filters.get(key).isEmpty());
     }
 
     /** Returns when either source ends, so that a client that reconnects with {@code since} misses nothing. */
-    void serve(Request request) throws IOException {
-        Filters filters = Filters.of(request);
-        Request toEngine = request.asGet();
+    void serve(ProxyRequest request) throws IOException {
+        FilterParameter filters = FilterParameter.of(request);
+        ProxyRequest toEngine = request.asGet();
         if (filters.allows("type", "network"::equals)) {
             EngineNetworks networks = EngineNetworks.list(backends.engine());
             clusterIds.putAll(networks.clusterIds());
@@ -66,7 +66,7 @@ final class EventStream {
         }
     }
 
-    private static Exchange open(Backend backend, Request request) throws ApiException {
+    private static Exchange open(Backend backend, ProxyRequest request) throws ApiException {
         Exchange exchange = backend.open(request);
         if (exchange.head().status().equals(HttpResponseStatus.OK)) {
             exchange.channel().setTimeout(BlockingChannel.NO_TIMEOUT);

@@ -1,7 +1,7 @@
 package dev.mure.agent.dockerapi;
 
 import dev.mure.node.ManagerSocket;
-import dev.mure.node.SilentManager;
+import dev.mure.node.UnresponsiveManager;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +22,7 @@ record LocalNode(Path dataDir, String id, String name, Supplier<String> address,
 
     /** True also while the node's manager is down. */
     boolean isManager() {
-        return managerSocket().isPresent() || SilentManager.HERE.of(dataDir).isPresent();
+        return managerSocket().isPresent() || UnresponsiveManager.HERE.of(dataDir).isPresent();
     }
 
     Optional<Path> managerSocket() {
@@ -31,7 +31,7 @@ record LocalNode(Path dataDir, String id, String name, Supplier<String> address,
 
     /** The error message for a request that cannot reach a manager on this node. */
     String whyNoManager() {
-        return SilentManager.HERE.of(dataDir).map(why -> "This node is a swarm manager, and " + why)
+        return UnresponsiveManager.HERE.of(dataDir).map(why -> "This node is a swarm manager, and " + why)
                 .orElse(NOT_A_MANAGER);
     }
 

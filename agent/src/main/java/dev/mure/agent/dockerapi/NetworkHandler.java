@@ -27,12 +27,12 @@ final class NetworkHandler {
         this.engine = backends.engine();
     }
 
-    Response list(Request request) throws ApiException {
-        Response response = engine.call(request).orThrow();
+    ProxyResponse list(ProxyRequest request) throws ApiException {
+        ProxyResponse response = engine.call(request).orThrow();
         JsonArray all = new JsonArray();
         EngineNetworks.of(response).all().stream().filter(EngineNetwork::isLocal)
                 .forEach(network -> all.add(network.json()));
-        Filters filters = Filters.of(request);
+        FilterParameter filters = FilterParameter.of(request);
         if (filters.allows("scope", OverlayDescription.SCOPE::equals)
                 && filters.allows("driver", OverlayDescription.DRIVER::equals)
                 && filters.allows("type", "custom"::equals)) {
@@ -44,7 +44,7 @@ final class NetworkHandler {
     }
 
     /** A worker cannot know whether a network is used elsewhere, so none counts as dangling. */
-    private List<JsonObject> listOnWorker(Filters filters) throws ApiException {
+    private List<JsonObject> listOnWorker(FilterParameter filters) throws ApiException {
         return OverlayViews.onWorker(backends.overlays().mesh(), EngineNetworks.list(engine)).stream()
                 .map(OverlayViews::describe)
                 .filter(network -> OverlayViews.matches(network, filters)
@@ -52,7 +52,7 @@ final class NetworkHandler {
                 .toList();
     }
 
-    Response inspect(Request request) throws ApiException {
+    ProxyResponse inspect(ProxyRequest request) throws ApiException {
         String scope = request.query("scope").orElse("");
         Optional<EngineNetwork> found = lookUp(request);
         if (isLocal(request, found) && !scope.equals(OverlayDescription.SCOPE)) {
@@ -61,7 +61,7 @@ final class NetworkHandler {
         if (scope.equals("local")) {
             return found.filter(EngineNetwork::isLocal).isPresent() ? engine.call(request) : notFound(request);
         }
-        Response response = backends.node().isManager() ? callManager(request, found) : inspectOnWorker(request, found);
+        ProxyResponse response = backends.node().isManager() ? callManager(request, found) : inspectOnWorker(request, found);
         if (response.isSuccess()) {
             return response.withJson(withLocalState(response.json().getAsJsonObject()));
         }
@@ -70,11 +70,11 @@ final class NetworkHandler {
                 : response;
     }
 
-    private Response inspectOnWorker(Request request, Optional<EngineNetwork> found) throws ApiException {
+    private ProxyResponse inspectOnWorker(ProxyRequest request, Optional<EngineNetwork> found) throws ApiException {
         List<MeshNetwork> shown = OverlayViews.onWorker(backends.overlays().mesh(), EngineNetworks.list(engine));
         return OverlayNetworks.find(shown, reference(request))
                 .or(() -> found.flatMap(bridge -> OverlayNetworks.find(shown, bridge.clusterId())))
-                .map(network -> Response.json(HttpResponseStatus.OK, OverlayViews.describe(network)))
+                .map(network -> ProxyResponse.json(HttpResponseStatus.OK, OverlayViews.describe(network)))
                 .orElseGet(() -> notFound(request));
     }
 
@@ -85,7 +85,7 @@ final class NetworkHandler {
             if (bridge.isPresent()) {
                 // Lists omit the containers.
                 JsonObject details =
-                        engine.call(Request.get("/networks/" + bridge.get().id())).orThrow().json().getAsJsonObject();
+                        engine.call(ProxyRequest.get("/networks/" + bridge.get().id())).orThrow().json().getAsJsonObject();
                 JsonObject containers = JsonFields.object(details, "Containers");
                 if (!containers.isEmpty()) {
                     network.add("Containers", containers);
@@ -98,25 +98,25 @@ final class NetworkHandler {
         }
     }
 
-    Response create(Request request) throws IOException {
+    ProxyResponse create(ProxyRequest request) throws IOException {
         if (JsonFields.parseObject(request.text()).filter(EngineNetworks::isSwarmScoped).isEmpty()) {
             return engine.call(request);
         }
-        Response response = backends.manager().call(request).orThrow();
+        ProxyResponse response = backends.manager().call(request).orThrow();
         // Otherwise the name could still resolve to a network that was removed just before.
         var _ = backends.overlays().await(JsonFields.string(response.json().getAsJsonObject(), "Id"),
                 backends.timeouts().propagation());
         return response;
     }
 
-    Response remove(Request request) throws ApiException {
+    ProxyResponse remove(ProxyRequest request) throws ApiException {
         Optional<EngineNetwork> found = lookUp(request);
         if (isLocal(request, found)) {
             return engine.call(request);
         }
         boolean isBridge = found.filter(EngineNetwork::isBridgeOfOverlay).isPresent();
         if (backends.node().isManager()) {
-            Response response = callManager(request, found);
+            ProxyResponse response = callManager(request, found);
             return response.isNotFound() && found.isPresent() && !isBridge ? engine.call(request) : response;
         }
         if (isBridge || backends.overlays().mesh()
@@ -126,9 +126,9 @@ final class NetworkHandler {
         return engine.call(request);
     }
 
-    Response connect(Request request) throws IOException {
+    ProxyResponse connect(ProxyRequest request) throws IOException {
         NetworkResolver resolver = new NetworkResolver(backends);
-        Request translated = request.withPath(NETWORKS, resolver.attach(reference(request)), "connect");
+        ProxyRequest translated = request.withPath(NETWORKS, resolver.attach(reference(request)), "connect");
         Optional<JsonObject> body = JsonFields.parseObject(request.text());
         if (body.isPresent()) {
             ContainerHandler.resolveEndpoint(JsonFields.object(body.get(), "EndpointConfig"), resolver);
@@ -137,7 +137,7 @@ final class NetworkHandler {
         return engine.call(translated);
     }
 
-    Response disconnect(Request request) throws ApiException {
+    ProxyResponse disconnect(ProxyRequest request) throws ApiException {
         EngineNetworks networks = EngineNetworks.list(engine);
         String reference = reference(request);
         if (networks.all().stream().anyMatch(network -> network.isNamedBy(reference))) {
@@ -149,7 +149,7 @@ final class NetworkHandler {
     }
 
     /** Clients put the ids that they find in the list of networks into a service's spec. */
-    Request namePredefinedNetworks(Request service) {
+    ProxyRequest namePredefinedNetworks(ProxyRequest service) {
         if (!EngineNetworks.mentionsId(service.text(), "Target")) {
             return service;
         }
@@ -167,10 +167,10 @@ final class NetworkHandler {
     }
 
     /** The engine's network of that name, id or id prefix. Empty also if the engine is down. */
-    private Optional<EngineNetwork> lookUp(Request request) {
+    private Optional<EngineNetwork> lookUp(ProxyRequest request) {
         try {
-            Response response = engine.withTimeout(backends.timeouts().merge())
-                    .call(Request.get("/").withPath(NETWORKS, reference(request)));
+            ProxyResponse response = engine.withTimeout(backends.timeouts().merge())
+                    .call(ProxyRequest.get("/").withPath(NETWORKS, reference(request)));
             return JsonFields.parseObject(response.orThrow().body()).map(EngineNetwork::new);
         } catch (ApiException e) {
             return Optional.empty();
@@ -178,19 +178,19 @@ final class NetworkHandler {
     }
 
     /** A prefix does not decide it: an overlay network's name may look like the start of a local network's id. */
-    private static boolean isLocal(Request request, Optional<EngineNetwork> found) {
+    private static boolean isLocal(ProxyRequest request, Optional<EngineNetwork> found) {
         return found.filter(network -> network.isLocal() && network.isNamedBy(reference(request))).isPresent();
     }
 
     /** Tries the client's reference first: a bridge of that name may be left over from a removed network. */
-    private Response callManager(Request request, Optional<EngineNetwork> found) throws ApiException {
-        Response response = backends.manager().call(request);
+    private ProxyResponse callManager(ProxyRequest request, Optional<EngineNetwork> found) throws ApiException {
+        ProxyResponse response = backends.manager().call(request);
         if (!response.isNotFound() || found.isEmpty()) {
             return response;
         }
         EngineNetwork network = found.get();
         if (network.isBridgeOfOverlay()) {
-            Response byId = backends.manager().call(request.withPath(NETWORKS, network.clusterId()));
+            ProxyResponse byId = backends.manager().call(request.withPath(NETWORKS, network.clusterId()));
             return byId.isNotFound() ? response : byId;
         }
         return network.isPredefined() && request.query("scope").isPresent()
@@ -198,11 +198,11 @@ final class NetworkHandler {
                 : response;
     }
 
-    private static String reference(Request request) {
+    private static String reference(ProxyRequest request) {
         return request.segments().get(1);
     }
 
-    private static Response notFound(Request request) {
-        return Response.error(HttpResponseStatus.NOT_FOUND, "network " + reference(request) + " not found");
+    private static ProxyResponse notFound(ProxyRequest request) {
+        return ProxyResponse.error(HttpResponseStatus.NOT_FOUND, "network " + reference(request) + " not found");
     }
 }

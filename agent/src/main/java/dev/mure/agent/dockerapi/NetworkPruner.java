@@ -43,28 +43,28 @@ final class NetworkPruner {
         this.engine = engine;
     }
 
-    Response prune(Request request) throws ApiException {
-        Filters filters = Filters.of(request);
+    ProxyResponse prune(ProxyRequest request) throws ApiException {
+        FilterParameter filters = FilterParameter.of(request);
         if (filters.get(WITHOUT_LABEL).isEmpty()) {
             return engine.call(filters.plus(WITHOUT_LABEL, List.of(NodeNetworks.LABEL)).applyTo(request));
         }
         // The engine spares a network only if it has all labels of this filter, so a second one cannot be added.
-        Filters unused = new Filters(Map.of("dangling", List.of("true"), "type", List.of("custom")));
-        EngineNetworks candidates = EngineNetworks.of(engine.call(unused.applyTo(Request.get("/networks"))).orThrow());
+        FilterParameter unused = new FilterParameter(Map.of("dangling", List.of("true"), "type", List.of("custom")));
+        EngineNetworks candidates = EngineNetworks.of(engine.call(unused.applyTo(ProxyRequest.get("/networks"))).orThrow());
         JsonArray deleted = new JsonArray();
         for (EngineNetwork network : select(candidates, filters, ZonedDateTime.now(ZoneId.systemDefault()))) {
             // The engine refuses if a container has attached since.
-            if (engine.call(Request.of(HttpMethod.DELETE, "/networks/" + network.id())).isSuccess()) {
+            if (engine.call(ProxyRequest.of(HttpMethod.DELETE, "/networks/" + network.id())).isSuccess()) {
                 deleted.add(network.name());
             }
         }
         JsonObject report = new JsonObject();
         report.add("NetworksDeleted", deleted);
-        return Response.json(HttpResponseStatus.OK, report);
+        return ProxyResponse.json(HttpResponseStatus.OK, report);
     }
 
     /** Selects the networks to remove, for filters that include {@code label!}. */
-    static List<EngineNetwork> select(EngineNetworks unused, Filters filters, ZonedDateTime now) throws ApiException {
+    static List<EngineNetwork> select(EngineNetworks unused, FilterParameter filters, ZonedDateTime now) throws ApiException {
         for (String key : filters.values().keySet()) {
             if (!Set.of("label", WITHOUT_LABEL, "until").contains(key)) {
                 throw new ApiException(HttpResponseStatus.BAD_REQUEST, "invalid filter '" + key + "'");

@@ -1,8 +1,8 @@
 package dev.mure.agent.dockerapi;
 
-import dev.mure.agent.routes.RouteFollower;
+import dev.mure.agent.routes.RouteListener;
 import dev.mure.agent.routes.RouteTable;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.node.Deadline;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
@@ -15,14 +15,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The cluster's networks as the agent last heard of them. Thread-safe. */
-public final class OverlayNetworks implements RouteFollower {
+public final class OverlayNetworks implements RouteListener {
 
     /** Creates the bridge of a network on this node. */
     @FunctionalInterface
     public interface Bridges {
 
         /** Blocks until containers can attach, and returns the engine's name of the bridge. */
-        String ensure(String networkId, Duration timeout) throws RuntimeFailure, InterruptedException;
+        String ensure(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException;
     }
 
     private final Bridges bridges;
@@ -79,7 +79,7 @@ public final class OverlayNetworks implements RouteFollower {
     String ensureBridge(MeshNetwork network, Duration timeout) throws IOException {
         try {
             return bridges.ensure(network.getId(), timeout);
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             throw ApiException.unavailable("Could not attach to network " + network.getName() + ": " + e.reason());
         } catch (InterruptedException e) {
             throw BlockingChannel.interrupted();

@@ -6,7 +6,7 @@ import com.google.gson.JsonParser;
 import dev.mure.agent.dockerapi.EngineNetworks.EngineNetwork;
 import dev.mure.node.docker.OverlayDescription;
 import dev.mure.node.docker.OverlayDescription.Pool;
-import dev.mure.node.template.Json;
+import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
@@ -61,7 +61,7 @@ final class OverlayViews {
                 Instant.ofEpochSecond(network.getCreatedAt().getSeconds(), network.getCreatedAt().getNanos()),
                 pool, spec.getInternal(), spec.getAttachable(), toMap(spec.getOptionsList()),
                 toMap(network.getLabelsList()));
-        return JsonParser.parseString(Json.compact(description.toDocument())).getAsJsonObject();
+        return JsonParser.parseString(JsonTreeWriter.compact(description.toDocument())).getAsJsonObject();
     }
 
     private static Map<String, Object> toMap(List<Label> labels) {
@@ -83,7 +83,7 @@ final class OverlayViews {
     }
 
     /** Applies the filters of {@code docker network ls}, except {@code dangling}. */
-    static boolean matches(JsonObject network, Filters filters) {
+    static boolean matches(JsonObject network, FilterParameter filters) {
         return filters.allows("id", pattern -> finds(pattern, JsonFields.string(network, "Id")))
                 && filters.allows("name", pattern -> finds(pattern, JsonFields.string(network, "Name")))
                 && filters.matchesAll("label", JsonFields.object(network, "Labels"))

@@ -27,7 +27,7 @@ final class RequestDecoder extends HttpRequestDecoder {
         }
         super.decode(context, buffer, out);
         tunnelling = !out.isEmpty() && out.getFirst() instanceof HttpRequest head
-                && head.decoderResult().isSuccess() && Route.of(Request.of(head)) == Route.ENGINE;
+                && head.decoderResult().isSuccess() && RequestRoute.of(ProxyRequest.of(head)) == RequestRoute.ENGINE;
     }
 
     @Override

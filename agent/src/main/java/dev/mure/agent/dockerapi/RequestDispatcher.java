@@ -35,7 +35,7 @@ final class RequestDispatcher implements AutoCloseable {
     void run() throws IOException {
         while (true) {
             try {
-                Optional<Request> request = client.readRequest();
+                Optional<ProxyRequest> request = client.readRequest();
                 if (request.isEmpty()) {
                     return;
                 }
@@ -44,15 +44,15 @@ final class RequestDispatcher implements AutoCloseable {
                 client.fail(e.response());
             } catch (RuntimeException e) {
                 log.warn("Docker API request failed", e);
-                client.fail(Response.error(HttpResponseStatus.INTERNAL_SERVER_ERROR,
+                client.fail(ProxyResponse.error(HttpResponseStatus.INTERNAL_SERVER_ERROR,
                         "the agent failed to serve this request; see its log"));
                 return;
             }
         }
     }
 
-    private void dispatch(Request request) throws IOException {
-        switch (Route.of(request)) {
+    private void dispatch(ProxyRequest request) throws IOException {
+        switch (RequestRoute.of(request)) {
             case ENGINE -> client.tunnel(request, backends.engine());
             case SWARM -> swarm.forward(request);
             case SERVICE_WRITE -> swarm.forward(networks.namePredefinedNetworks(request));

@@ -21,7 +21,7 @@ final class SwarmForwarder implements AutoCloseable {
         this.backends = backends;
     }
 
-    void forward(Request request) throws IOException {
+    void forward(ProxyRequest request) throws IOException {
         Exchange exchange = send(request, backends.manager());
         BlockingChannel manager = exchange.channel();
         connection = Optional.of(manager);
@@ -40,7 +40,7 @@ final class SwarmForwarder implements AutoCloseable {
     }
 
     /** The manager closes idle connections, so only a request that is safe to retry reuses one. */
-    private Exchange send(Request request, Backend manager) throws ApiException {
+    private Exchange send(ProxyRequest request, Backend manager) throws ApiException {
         if (connection.isPresent() && request.isRead()) {
             try {
                 return manager.send(request, connection.get());

@@ -26,15 +26,15 @@ final class SystemHandler {
     }
 
     /** Succeeds while either backend is down, so that clients go on to use the other one. */
-    Response ping() {
+    ProxyResponse ping() {
         HttpHeaders headers;
         try {
-            headers = backends.engine().withTimeout(backends.timeouts().merge()).call(Request.get("/_ping")).headers();
+            headers = backends.engine().withTimeout(backends.timeouts().merge()).call(ProxyRequest.get("/_ping")).headers();
         } catch (ApiException e) {
             headers = new DefaultHttpHeaders().set("Content-Type", "text/plain; charset=utf-8");
         }
         headers.set(API_VERSION, commonVersion(headers.get(API_VERSION, ""))).set(SWARM, swarmStatus());
-        return new Response(HttpResponseStatus.OK, headers, "OK");
+        return new ProxyResponse(HttpResponseStatus.OK, headers, "OK");
     }
 
     private String swarmStatus() {
@@ -43,7 +43,7 @@ final class SystemHandler {
         }
         String active = "active/manager";
         try {
-            return backends.manager().withTimeout(backends.timeouts().ping()).call(Request.get("/_ping")).headers()
+            return backends.manager().withTimeout(backends.timeouts().ping()).call(ProxyRequest.get("/_ping")).headers()
                     .get(SWARM, active);
         } catch (ApiException e) {
             return active;
@@ -55,8 +55,8 @@ final class SystemHandler {
         return Stream.of(engine, ApiVersions.NEWEST).filter(version -> !version.isEmpty()).min(BY_AGE).orElseThrow();
     }
 
-    Response version(Request request) throws ApiException {
-        Response response = backends.engine().call(request).orThrow();
+    ProxyResponse version(ProxyRequest request) throws ApiException {
+        ProxyResponse response = backends.engine().call(request).orThrow();
         JsonObject version = response.json().getAsJsonObject();
         version.addProperty("ApiVersion", commonVersion(JsonFields.string(version, "ApiVersion")));
         if (version.get("Components") instanceof JsonArray components) {
@@ -68,8 +68,8 @@ final class SystemHandler {
         return response.withJson(version);
     }
 
-    Response info(Request request) throws ApiException {
-        Response response = backends.engine().call(request).orThrow();
+    ProxyResponse info(ProxyRequest request) throws ApiException {
+        ProxyResponse response = backends.engine().call(request).orThrow();
         JsonObject info = response.json().getAsJsonObject();
         // Portainer finds a node's agent by this name, which must be the host name that the managers show.
         info.addProperty("Name", backends.node().name());
@@ -81,7 +81,7 @@ final class SystemHandler {
     private JsonObject managerInfo() {
         try {
             return JsonFields.object(
-                    backends.managerForMerge().call(Request.get("/info")).orThrow().json().getAsJsonObject(), SWARM);
+                    backends.managerForMerge().call(ProxyRequest.get("/info")).orThrow().json().getAsJsonObject(), SWARM);
         } catch (ApiException e) {
             return agentInfo(true, String.valueOf(e.getMessage()));
         }

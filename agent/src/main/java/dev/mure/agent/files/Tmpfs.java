@@ -24,28 +24,28 @@ final class Tmpfs {
         }
     }
 
-    static boolean isMounted(Path folder) throws IOException {
+    static boolean isMounted(Path directory) throws IOException {
         return Files.readAllLines(Path.of("/proc/self/mountinfo")).stream()
-                .anyMatch(line -> line.split(" ", 6)[4].equals(folder.toString()));
+                .anyMatch(line -> line.split(" ", 6)[4].equals(directory.toString()));
     }
 
-    static void mount(Path folder) throws IOException {
-        String options = SharedLabel.isNeeded() ? OPTIONS + ",context=" + SharedLabel.LABEL : OPTIONS;
+    static void mount(Path directory) throws IOException {
+        String options = SelinuxLabel.isNeeded() ? OPTIONS + ",context=" + SelinuxLabel.LABEL : OPTIONS;
         // Kernels before 6.4 don't know it, and may write what is in memory to their swap.
         String first =
-                SystemProgram.run("mount", "-t", "tmpfs", "-o", options + ",noswap", "mure-files", folder.toString());
+                SystemProgram.run("mount", "-t", "tmpfs", "-o", options + ",noswap", "mure-files", directory.toString());
         if (!first.isEmpty()) {
-            String second = SystemProgram.run("mount", "-t", "tmpfs", "-o", options, "mure-files", folder.toString());
+            String second = SystemProgram.run("mount", "-t", "tmpfs", "-o", options, "mure-files", directory.toString());
             if (!second.isEmpty()) {
-                throw new IOException("can't mount a filesystem in memory at " + folder + ": " + second);
+                throw new IOException("can't mount a filesystem in memory at " + directory + ": " + second);
             }
         }
     }
 
-    static void unmount(Path folder) throws IOException {
-        String trouble = SystemProgram.run("umount", folder.toString());
+    static void unmount(Path directory) throws IOException {
+        String trouble = SystemProgram.run("umount", directory.toString());
         if (!trouble.isEmpty()) {
-            throw new IOException("can't unmount " + folder + ": " + trouble);
+            throw new IOException("can't unmount " + directory + ": " + trouble);
         }
     }
 }

@@ -10,15 +10,15 @@ import java.util.function.Supplier;
 /**
  * The disks that folders are on: the fullest counts.
  *
- * @param folders none as long as they are not known, and where they are on another machine
+ * @param directories none as long as they are not known, and where they are on another machine
  */
-public record DataDisks(Supplier<List<Path>> folders) implements ImageCleanup.Disk {
+public record DataDisks(Supplier<List<Path>> directories) implements ImageCleanup.Disk {
 
     @Override
     public int percentFull() throws IOException {
         int most = 0;
-        for (Path folder : folders.get()) {
-            most = Math.max(most, percentFull(Files.getFileStore(folder)));
+        for (Path directory : directories.get()) {
+            most = Math.max(most, percentFull(Files.getFileStore(directory)));
         }
         return most;
     }

@@ -1,7 +1,7 @@
 package dev.mure.agent.images;
 
 import dev.mure.agent.runtime.ImageStore;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -97,7 +97,7 @@ public final class ImageCleanup implements AutoCloseable {
                 if (images.remove(image)) {
                     log.info("Removed image {}: nobody needs it, and the disk is {} % full", image, limit);
                 }
-            } catch (RuntimeFailure e) {
+            } catch (ContainerRuntimeException e) {
                 log.warn("Can't remove image {}: {}", image, e.reason());
             }
         }

@@ -2,8 +2,8 @@
  * The name server of the tasks on this node: services, their tasks and aliases, each as far as the asker's networks go. All other names are asked
  * of the machine's own name servers.
  *
- * <p>{@link dev.mure.agent.names.Names} knows what a name leads to, {@link dev.mure.agent.names.NameServer} listens,
- * {@link dev.mure.agent.names.Forwarder} asks others.
+ * <p>{@link dev.mure.agent.names.DnsTable} knows what a name leads to, {@link dev.mure.agent.names.DnsServer} listens,
+ * {@link dev.mure.agent.names.DnsForwarder} asks others.
  */
 @NullMarked
 package dev.mure.agent.names;

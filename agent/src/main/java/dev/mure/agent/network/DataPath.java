@@ -1,8 +1,8 @@
 package dev.mure.agent.network;
 
 import dev.mure.node.AddressRange;
-import dev.mure.node.NetworkParts;
-import dev.mure.node.PacketSize;
+import dev.mure.node.SubnetLayout;
+import dev.mure.node.Mtu;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.MeshNode;
@@ -69,7 +69,7 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
      * @param packetSize
      *            that somebody wants; the mesh may take less
      */
-    record Bridge(String networkId, String name, String device, NetworkParts parts, int node, boolean attachable,
+    record Bridge(String networkId, String name, String device, SubnetLayout parts, int node, boolean attachable,
             boolean internal, OptionalInt packetSize) {
 
         /** @param mesh
@@ -123,7 +123,7 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
      * @param machine
      *            what it has now: addresses of others stay theirs
      */
-    static DataPath of(NetworkTable table, String nodeId, String meshDevice, MachineView machine) {
+    static DataPath of(NetworkTable table, String nodeId, String meshDevice, HostNetworkState machine) {
         AddressRange mesh = AddressRange.parse(table.mesh().getSubnet()).orElseThrow();
         int self = self(table, nodeId).orElseThrow().getNumber();
         Map<String, String> refused = new TreeMap<>();
@@ -138,7 +138,7 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
     }
 
     /** One that is there already came before the others. */
-    private static Optional<String> obstacle(MeshNetwork network, NetworkParts parts, MachineView machine) {
+    private static Optional<String> obstacle(MeshNetwork network, SubnetLayout parts, HostNetworkState machine) {
         return machine.link(device(network.getId())).isPresent()
                 ? Optional.empty()
                 : machine.foreign().stream()
@@ -155,11 +155,11 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
                 table.mesh().getNodesList().stream()
                         .filter(node -> node.getNumber() != self && node.getPublicKey().size() == KEY_BYTES)
                         .toList();
-        List<NetworkParts> networks =
+        List<SubnetLayout> networks =
                 table.mesh().getNetworksList().stream().flatMap(network -> parts(network).stream()).toList();
         List<Way> ways = new ArrayList<>();
         ways.add(new Way(mesh, meshDevice, address));
-        for (NetworkParts network : networks) {
+        for (SubnetLayout network : networks) {
             // Two halves go before the whole range, which the network's own bridge claims, and need no change when nodes come and go.
             int half = network.range().prefix() + 1;
             ways.add(new Way(network.range().part(half, 0), meshDevice, address));
@@ -169,13 +169,13 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
                 .flatMap(network -> bridge(network, self).stream())
                 .toList();
         VirtualIps virtual = VirtualIps.of(table);
-        Firewall firewall = new Firewall(meshDevice, mesh, address, second,
+        OverlayFirewall firewall = new OverlayFirewall(meshDevice, mesh, address, second,
                 others.stream().map(node -> mesh.address(node.getNumber())).toList(), networks, bridges, virtual);
         return new DataPath(address, second, others.stream().map(node -> peer(node, mesh, networks)).toList(),
                 List.copyOf(ways), bridges, firewall.text(), virtual.targets(), Map.copyOf(refused));
     }
 
-    private static Peer peer(MeshNode node, AddressRange mesh, List<NetworkParts> networks) {
+    private static Peer peer(MeshNode node, AddressRange mesh, List<SubnetLayout> networks) {
         Stream<AddressRange> parts = networks.stream()
                 .filter(network -> node.getNumber() <= network.nodes())
                 .map(network -> network.ofNode(node.getNumber()));
@@ -194,16 +194,16 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
     /** A network of an earlier version may have an option that says nothing. */
     private static OptionalInt packetSize(Network network) {
         return network.getOptionsList().stream()
-                .filter(option -> option.getKey().equals(PacketSize.OPTION))
-                .map(option -> PacketSize.parse(option.getValue()))
+                .filter(option -> option.getKey().equals(Mtu.OPTION))
+                .map(option -> Mtu.parse(option.getValue()))
                 .findFirst()
                 .orElse(OptionalInt.empty());
     }
 
-    static Optional<NetworkParts> parts(MeshNetwork network) {
+    static Optional<SubnetLayout> parts(MeshNetwork network) {
         NetworkLayout layout = network.getNetwork().getLayout();
-        return NetworkParts.of(network.getNetwork().getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix())
-                .filter(parts -> parts.range().prefix() <= NetworkParts.LONGEST_PREFIX);
+        return SubnetLayout.of(network.getNetwork().getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix())
+                .filter(parts -> parts.range().prefix() <= SubnetLayout.LONGEST_PREFIX);
     }
 
     static String device(String networkId) {

@@ -1,7 +1,7 @@
 package dev.mure.agent.network;
 
 import dev.mure.agent.network.DataPath.Bridge;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.runtime.docker.DockerNetworks.Found;
 import dev.mure.agent.runtime.docker.DockerNetworks.Wanted;
@@ -134,20 +134,20 @@ final class EngineBridges {
             engine.remove(network);
             log.info("Network {} is made anew: its engine closes it to other nodes as it is", network.name());
             return true;
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             log.debug("Network {} stays as it is for now", network.name(), e);
             return false;
         }
     }
 
     private interface Step {
-        void run() throws RuntimeFailure, InterruptedException;
+        void run() throws ContainerRuntimeException, InterruptedException;
     }
 
     private static void attempt(String networkId, Map<String, String> failed, Step step) throws InterruptedException {
         try {
             step.run();
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             failed.put(networkId, e.reason());
         }
     }
@@ -155,7 +155,7 @@ final class EngineBridges {
     private List<Found> list() throws IOException, InterruptedException {
         try {
             return engine.list();
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             throw new IOException(e.reason(), e);
         }
     }

@@ -31,10 +31,10 @@ final class InputChains {
     private static final String COMMENT = "comment \"names for containers, by Mure\"";
     private static final Pattern OURS = Pattern.compile(COMMENT + " # handle (\\d+)");
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final Set<String> refusing = new HashSet<>();
 
-    InputChains(Commands commands) {
+    InputChains(CommandRunner commands) {
         this.commands = commands;
     }
 

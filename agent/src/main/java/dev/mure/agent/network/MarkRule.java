@@ -13,10 +13,10 @@ final class MarkRule {
     /** What programs of the machine get. */
     static final String INPUT = "INPUT";
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final String chain;
 
-    MarkRule(Commands commands, String chain) {
+    MarkRule(CommandRunner commands, String chain) {
         this.commands = commands;
         this.chain = chain;
     }

@@ -1,7 +1,7 @@
 package dev.mure.agent.network;
 
 import dev.mure.agent.network.DataPath.Peer;
-import dev.mure.agent.network.MachineView.Link;
+import dev.mure.agent.network.HostNetworkState.Link;
 import dev.mure.node.AddressRange;
 import dev.mure.node.NodeAddress;
 import java.io.IOException;
@@ -20,17 +20,17 @@ final class MeshLink {
     static final String SYNC = "config=$(cat); case $config in *'" + COMPLETE
             + "') printf '%s\\n' \"$config\" | wg syncconf \"$0\" /dev/stdin ;; esac";
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final String device;
     private final int port;
     private final MeshKey key;
-    private final PeerPlaces places = new PeerPlaces();
+    private final PeerAddressResolver places = new PeerAddressResolver();
     private Optional<Told> told = Optional.empty();
 
     /** What WireGuard was told last, and when it would have to be told again. */
     private record Told(int index, List<String> ownAddresses, String config) {}
 
-    MeshLink(Commands commands, String device, int port, MeshKey key) {
+    MeshLink(CommandRunner commands, String device, int port, MeshKey key) {
         this.commands = commands;
         this.device = device;
         this.port = port;
@@ -55,7 +55,7 @@ final class MeshLink {
      *
      * @return that size
      */
-    int set(DataPath path, MachineView machine) throws IOException, InterruptedException {
+    int set(DataPath path, HostNetworkState machine) throws IOException, InterruptedException {
         Link link = machine.link(device).orElseThrow(() -> new IOException("interface " + device + " is gone"));
         Told now = new Told(link.index(), machine.ownAddresses(), config(path.peers(), KEEPALIVE_SECONDS));
         if (!told.equals(Optional.of(now))) {

@@ -19,17 +19,17 @@ final class NetworkReadiness implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NetworkReadiness.class);
 
     private final NodeNetworks.Settings settings;
-    private final Commands commands;
+    private final CommandRunner commands;
     private final Optional<DockerNetworks> engine;
-    private final Abilities abilities;
-    private final MachineLock lock;
+    private final NetworkCapabilityProbe abilities;
+    private final MeshLock lock;
 
-    NetworkReadiness(NodeNetworks.Settings settings, Commands commands, Optional<DockerNetworks> engine) {
+    NetworkReadiness(NodeNetworks.Settings settings, CommandRunner commands, Optional<DockerNetworks> engine) {
         this.settings = settings;
         this.commands = commands;
         this.engine = engine;
-        this.abilities = new Abilities(Path.of("/"), commands);
-        this.lock = MachineLock.of(settings.device());
+        this.abilities = new NetworkCapabilityProbe(Path.of("/"), commands);
+        this.lock = MeshLock.of(settings.device());
     }
 
     /**
@@ -40,7 +40,7 @@ final class NetworkReadiness implements AutoCloseable {
      * @param outdated
      *            networks that the engine has to have made anew
      */
-    NetworkMembership membership(List<MachineView.Way> detours, List<String> outdated) throws InterruptedException {
+    NetworkMembership membership(List<HostNetworkState.Way> detours, List<String> outdated) throws InterruptedException {
         try {
             Optional<String> trouble = trouble();
             if (trouble.isPresent()) {
@@ -48,7 +48,7 @@ final class NetworkReadiness implements AutoCloseable {
             }
             Set<MachineRange> ranges = new LinkedHashSet<>();
             detours.forEach(way -> ranges.add(range(way).setInFront(true).build()));
-            for (MachineView.Way way : Kernel.look(commands).foreign()) {
+            for (HostNetworkState.Way way : KernelConfigurator.look(commands).foreign()) {
                 if (!detours.contains(way)) {
                     ranges.add(range(way).build());
                 }
@@ -62,7 +62,7 @@ final class NetworkReadiness implements AutoCloseable {
         }
     }
 
-    private static MachineRange.Builder range(MachineView.Way way) {
+    private static MachineRange.Builder range(HostNetworkState.Way way) {
         return MachineRange.newBuilder().setSubnet(way.to().toString()).setInterface(way.device());
     }
 

@@ -1,6 +1,6 @@
 package dev.mure.agent.network;
 
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.node.Deadline;
 import dev.mure.v1.NetworkMembership;
@@ -58,10 +58,10 @@ public final class NodeNetworks implements AutoCloseable {
     private final Optional<DockerNetworks> engine;
     private final Optional<EngineBridges> bridges;
     private final NetworkReadiness admission;
-    private final Kernel kernel;
+    private final KernelConfigurator kernel;
     private volatile Optional<Work> work = Optional.empty();
     private volatile Optional<NetworkTable> table = Optional.empty();
-    private volatile Optional<Kernel.Made> made = Optional.empty();
+    private volatile Optional<KernelConfigurator.Made> made = Optional.empty();
     private volatile CompletableFuture<Void> followed = new CompletableFuture<>();
 
     private final AtomicBoolean changed = new AtomicBoolean();
@@ -70,7 +70,7 @@ public final class NodeNetworks implements AutoCloseable {
     private boolean ended;
 
     /** What goes on from the first network on. An engine that is slow must not hold up the kernel's part, for which stops of tasks wait. */
-    private record Work(Rounds kernel, Rounds engine) {}
+    private record Work(ReconcileLoop kernel, ReconcileLoop engine) {}
 
     /**
      * Changes nothing yet.
@@ -78,17 +78,17 @@ public final class NodeNetworks implements AutoCloseable {
      * @param engine
      *            whose containers join; empty if tasks are no containers
      */
-    public NodeNetworks(Settings settings, Commands commands, Optional<DockerNetworks> engine) {
+    public NodeNetworks(Settings settings, CommandRunner commands, Optional<DockerNetworks> engine) {
         this.settings = settings;
         this.engine = engine;
         this.bridges = engine.map(EngineBridges::new);
         this.admission = new NetworkReadiness(settings, commands, engine);
-        this.kernel = new Kernel(commands, settings);
+        this.kernel = new KernelConfigurator(commands, settings);
     }
 
     /** What the cluster is told of it: key and ranges, or why it can't take part. May ask the engine. */
     public NetworkMembership membership() throws InterruptedException {
-        return admission.membership(made.map(Kernel.Made::detours).orElse(List.of()),
+        return admission.membership(made.map(KernelConfigurator.Made::detours).orElse(List.of()),
                 bridges.map(EngineBridges::outdated).orElse(List.of()));
     }
 
@@ -110,8 +110,8 @@ public final class NodeNetworks implements AutoCloseable {
         boolean sameNetworks = table.filter(known -> known.mesh().getNetworksList()
                 .equals(wanted.mesh().getNetworksList())).isPresent();
         table = Optional.of(wanted);
-        Work running = work.orElseGet(() -> new Work(Rounds.start("networks", PERIOD, this::makeKernel),
-                Rounds.start("networks-of-engine", ENGINE_PERIOD, this::makeEngine)));
+        Work running = work.orElseGet(() -> new Work(ReconcileLoop.start("networks", PERIOD, this::makeKernel),
+                ReconcileLoop.start("networks-of-engine", ENGINE_PERIOD, this::makeEngine)));
         work = Optional.of(running);
         CompletableFuture<Void> done = running.kernel.next();
         if (!sameNetworks) {
@@ -127,9 +127,9 @@ public final class NodeNetworks implements AutoCloseable {
         admission.require();
         NetworkTable wanted = table.orElseThrow();
         boolean look = changed.getAndSet(false);
-        Optional<Kernel.Made> quick = look ? Optional.empty() : kernel.makeQuickly(wanted);
-        List<MachineView.Way> before = made.map(Kernel.Made::detours).orElse(List.of());
-        Kernel.Made now = quick.isPresent() ? quick.get() : kernel.make(wanted);
+        Optional<KernelConfigurator.Made> quick = look ? Optional.empty() : kernel.makeQuickly(wanted);
+        List<HostNetworkState.Way> before = made.map(KernelConfigurator.Made::detours).orElse(List.of());
+        KernelConfigurator.Made now = quick.isPresent() ? quick.get() : kernel.make(wanted);
         made = Optional.of(now);
         if (!now.detours().equals(before)) {
             log.warn("Routes of others that take what is meant for other nodes: {}", now.detours().isEmpty()
@@ -167,12 +167,12 @@ public final class NodeNetworks implements AutoCloseable {
      * Makes the network on this node if it is not there. Blocks until containers can join it.
      *
      * @return the name of its Docker network
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             with one line that says what is in the way
      */
-    public String join(String networkId, Duration patience) throws RuntimeFailure, InterruptedException {
+    public String join(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException {
         EngineBridges own = bridges.orElseThrow(() -> failure(networkId, "tasks of this node are no containers"));
-        Deadline end = Deadline.in(patience);
+        Deadline end = Deadline.in(timeout);
         while (true) {
             CompletableFuture<Void> news = followed;
             if (table.stream().flatMap(known -> known.mesh().getNetworksList().stream())
@@ -207,7 +207,7 @@ public final class NodeNetworks implements AutoCloseable {
     }
 
     private static void await(CompletableFuture<Void> step, Deadline end, String networkId, Supplier<String> trouble)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         try {
             step.get(end.left().toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
@@ -217,8 +217,8 @@ public final class NodeNetworks implements AutoCloseable {
         }
     }
 
-    private static RuntimeFailure failure(String networkId, String reason) {
-        return new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+    private static ContainerRuntimeException failure(String networkId, String reason) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 "network " + networkId + " is not on this node: " + reason);
     }
 

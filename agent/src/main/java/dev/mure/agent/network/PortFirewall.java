@@ -66,7 +66,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
 
     /**
      * Without an agent nobody has a socket for these ports. `arrived` comes after the node's own firewall, so that it decides who gets that far, and
-     * `second` sends that through the {@link LoopLink} to `again`. What programs of the node send themselves is tracked by then, and waits.
+     * `second` sends that through the {@link HairpinLink} to `again`. What programs of the node send themselves is tracked by then, and waits.
      * <p>
      * `apart`: datagrams that the agent answered are no obstacle for those that follow from the same client. `through`: Docker drops what it does not
      * know, also of connections that are open while there is an agent again.
@@ -89,7 +89,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
               ct mark & %1$s == %1$s meta mark set meta mark | %2$s; }
              chain source { type nat hook postrouting priority 90;
               ct mark & %1$s == %1$s meta mark & %1$s == %1$s masquerade; }
-            """.formatted(MARK, MarkRule.MARK, LISTENED, LoopLink.DEVICE, ALL_BUT_MARK);
+            """.formatted(MARK, MarkRule.MARK, LISTENED, HairpinLink.DEVICE, ALL_BUT_MARK);
 
     /** Tables for IPv4 and IPv6 together can't do this. */
     private static final String SECOND = """
@@ -97,7 +97,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
              chain second { type filter hook input priority 301;
               meta mark & %2$s == %2$s %3$s drop; }
             }
-            """.formatted(TABLE, MARK, LoopLink.SEND);
+            """.formatted(TABLE, MARK, HairpinLink.SEND);
 
     /** Only a socket that has somebody else's address is transparent. */
     private static final String ANSWERS = """
@@ -157,7 +157,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
      * @param answers
      *            whether they can be brought to the agent
      */
-    static PortFirewall of(RouteTable routes, String nodeId, boolean mesh, boolean answers, TaskPlaces places)
+    static PortFirewall of(RouteTable routes, String nodeId, boolean mesh, boolean answers, PortLocator places)
             throws InterruptedException {
         SortedMap<Port, List<String>> open = new TreeMap<>();
         SortedMap<Port, Way> ways = new TreeMap<>();
@@ -183,14 +183,14 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
 
     /** Where all nodes are away, as when agents start again side by side, their kernels still take what comes. */
     private static Optional<Way> way(RouteTable routes, Route route, IngressPort port, String nodeId, boolean mesh,
-            TaskPlaces places) throws InterruptedException {
+            PortLocator places) throws InterruptedException {
         Optional<Way> way = way(routes, route.getTargetsList(), port, nodeId, mesh, places);
         return way.isPresent() ? way : way(routes, route.getAwayList(), port, nodeId, mesh, places);
     }
 
     /** Other nodes know best which of their tasks serve by then; those of this one stay as they are without its agent. */
     private static Optional<Way> way(RouteTable routes, List<RouteTarget> tasks, IngressPort port, String nodeId,
-            boolean mesh, TaskPlaces places) throws InterruptedException {
+            boolean mesh, PortLocator places) throws InterruptedException {
         List<InetAddress> own = new ArrayList<>();
         for (RouteTarget task : tasks) {
             if (task.getNodeId().equals(nodeId)) {
@@ -254,7 +254,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
     private static String chain(Port port, Way way) {
         return " chain " + port.chain() + " { ct mark set ct mark | " + MARK
                 + (way.callersSeen ? " meta mark set meta mark & " + ALL_BUT_MARK : "")
-                + " meta l4proto " + port.name() + " dnat ip to " + Firewall.turns(way.addresses) + " : " + way.port
+                + " meta l4proto " + port.name() + " dnat ip to " + OverlayFirewall.turns(way.addresses) + " : " + way.port
                 + "; }\n";
     }
 

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * What the kernel does for published ports. It brings connections to tasks while this node's agent is away, or has clients wait where it knows no
  * way. And where programs are to see who calls, it brings to the agent what tasks answer.
  */
-public final class PortRules implements ReturnPath, AutoCloseable {
+public final class PortRules implements TransparentReturnPath, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PortRules.class);
 
@@ -28,7 +28,7 @@ public final class PortRules implements ReturnPath, AutoCloseable {
     private static final Duration HANDSHAKE = Duration.ofMillis(300);
 
     /** Nobody is to listen there. */
-    public static final String LOOP_INTERFACE = LoopLink.DEVICE;
+    public static final String LOOP_INTERFACE = HairpinLink.DEVICE;
 
     /** Number of the table of routes that says so, and of the rule that leads to it. */
     private static final String LOCAL_ROUTES = "7373";
@@ -36,15 +36,15 @@ public final class PortRules implements ReturnPath, AutoCloseable {
     private static final List<String> MARKED = List.of("fwmark", PortFirewall.OWN_MARK + "/" + PortFirewall.OWN_MARK,
             "lookup", LOCAL_ROUTES);
 
-    private final Commands commands;
+    private final CommandRunner commands;
     private final MarkRule dockerRule;
-    private final LoopLink loop;
+    private final HairpinLink loop;
     private final String nodeId;
     private final Mesh mesh;
-    private final Supplier<TaskPlaces> places;
+    private final Supplier<PortLocator> places;
     private final boolean possible;
-    private final MachineLock lock = MachineLock.of("mure-ports");
-    private final Rounds rounds;
+    private final MeshLock lock = MeshLock.of("mure-ports");
+    private final ReconcileLoop rounds;
     private volatile Optional<RouteTable> routes = Optional.empty();
     private volatile Optional<PortFirewall> made = Optional.empty();
     private long madeAt;
@@ -68,15 +68,15 @@ public final class PortRules implements ReturnPath, AutoCloseable {
      * @param places
      *            asked when there are routes
      */
-    public PortRules(Commands commands, String nodeId, Mesh mesh, Supplier<TaskPlaces> places) {
+    public PortRules(CommandRunner commands, String nodeId, Mesh mesh, Supplier<PortLocator> places) {
         this.commands = commands;
         this.dockerRule = new MarkRule(commands, MarkRule.DOCKER);
-        this.loop = new LoopLink(commands);
+        this.loop = new HairpinLink(commands);
         this.nodeId = nodeId;
         this.mesh = mesh;
         this.places = places;
-        this.possible = new Abilities(Path.of("/"), commands).canFilter();
-        this.rounds = Rounds.start("port-rules", ANSWERS_PERIOD, this::make);
+        this.possible = new NetworkCapabilityProbe(Path.of("/"), commands).canFilter();
+        this.rounds = ReconcileLoop.start("port-rules", ANSWERS_PERIOD, this::make);
     }
 
     /** Goes by these routes from now on. Does not block. */

@@ -1,7 +1,7 @@
 package dev.mure.agent.network;
 
 import dev.mure.node.AddressRange;
-import dev.mure.node.NetworkParts;
+import dev.mure.node.SubnetLayout;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Route;
@@ -25,14 +25,14 @@ record VirtualIps(Map<String, List<String>> byAddress) {
 
     /** Leaves out services that have no tasks and expect none, and addresses that are not of their network. */
     static VirtualIps of(NetworkTable table) {
-        Map<String, NetworkParts> networks = new HashMap<>();
+        Map<String, SubnetLayout> networks = new HashMap<>();
         for (MeshNetwork network : table.mesh().getNetworksList()) {
             DataPath.parts(network).ifPresent(parts -> networks.put(network.getId(), parts));
         }
         Map<String, List<String>> found = new TreeMap<>();
         for (Route route : table.routes()) {
             for (RouteNetwork place : route.getNetworksList()) {
-                Optional<NetworkParts> network = Optional.ofNullable(networks.get(place.getNetworkId()));
+                Optional<SubnetLayout> network = Optional.ofNullable(networks.get(place.getNetworkId()));
                 if (network.isPresent() && isIn(network.get().virtualIps(), place.getVirtualIp())) {
                     List<String> targets = targets(route, place.getNetworkId(), network.get().range());
                     if (!targets.isEmpty() || route.getTasksExpected()) {

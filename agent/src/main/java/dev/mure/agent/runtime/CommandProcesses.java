@@ -76,6 +76,6 @@ public final class CommandProcesses {
     }
 
     private boolean isOne(Path process) {
-        return ProcessVariables.of(process).stream().anyMatch(entry -> entry.startsWith(variable()));
+        return ProcessEnvironment.of(process).stream().anyMatch(entry -> entry.startsWith(variable()));
     }
 }

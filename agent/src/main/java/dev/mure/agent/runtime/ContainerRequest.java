@@ -28,7 +28,7 @@ import java.util.Optional;
  */
 public record ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
         TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
-        List<IngressPort> endpointPorts, Attachments attachments, String name) {
+        List<IngressPort> endpointPorts, NetworkAttachments attachments, String name) {
 
     public ContainerRequest {
         files = List.copyOf(files);
@@ -38,7 +38,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
     /** One that is named by its slot. */
     public ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
             TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
-            List<IngressPort> endpointPorts, Attachments attachments) {
+            List<IngressPort> endpointPorts, NetworkAttachments attachments) {
         this(taskId, serviceId, serviceName, revision, slot, task, imageDigest, files, login, endpointPorts,
                 attachments, nameOf(serviceName, slot, taskId));
     }
@@ -47,7 +47,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
     public ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
             TaskSpec task, Optional<String> imageDigest) {
         this(taskId, serviceId, serviceName, revision, slot, task, imageDigest, List.of(), Optional.empty(),
-                List.of(), Attachments.NONE);
+                List.of(), NetworkAttachments.NONE);
     }
 
     /** Returns the full name of a task in a slot. */

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 /**
  * Runs containers. All methods block, may be called from many threads, and end early with {@link InterruptedException} when the calling
  * thread is interrupted. All but those called {@code await} have a deadline of their own and then fail with {@link
- * RuntimeFailure.Kind#UNREACHABLE}.
+ * ContainerRuntimeException.Kind#UNREACHABLE}.
  *
  * <p>A container outlives the agent: it ends by itself, by {@link #stop}, or with the machine. Every method may be repeated
  * after an unknown outcome: what is done already is left as it is.
@@ -21,27 +21,27 @@ import java.util.function.Consumer;
 public interface ContainerRuntime extends AutoCloseable {
 
     /** Asks the engine who it is. */
-    RuntimeDescription describe() throws RuntimeFailure, InterruptedException;
+    RuntimeDescription describe() throws ContainerRuntimeException, InterruptedException;
 
     /** Asks only whether it is there. */
-    default void ping() throws RuntimeFailure, InterruptedException {
+    default void ping() throws ContainerRuntimeException, InterruptedException {
         RuntimeDescription _ = describe();
     }
 
     /** All containers of that cluster and node, ended ones included; never those of others. */
-    List<HeldContainer> inventory(NodeScope scope) throws RuntimeFailure, InterruptedException;
+    List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException, InterruptedException;
 
     /** The containers that other nodes of the cluster have on this machine, ended ones included. */
-    List<NeighbourContainer> neighbours(NodeScope own) throws RuntimeFailure, InterruptedException;
+    List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException, InterruptedException;
 
     /** Stops a container of another node, with the grace that it was made with, and removes it. One that is gone counts as removed. */
-    void clear(NeighbourContainer container) throws RuntimeFailure, InterruptedException;
+    void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException;
 
     /** The names of the volumes on this machine; those that nobody gave one are left out. */
-    List<String> volumes() throws RuntimeFailure, InterruptedException;
+    List<String> volumes() throws ContainerRuntimeException, InterruptedException;
 
     /** The container of one task, if it has one. */
-    Optional<HeldContainer> find(NodeScope scope, String taskId) throws RuntimeFailure, InterruptedException;
+    Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException, InterruptedException;
 
     /** Whether that process is the container's, as far as this machine can tell without asking the engine. */
     boolean isProcessOf(ContainerRef container, long pid);
@@ -53,15 +53,15 @@ public interface ContainerRuntime extends AutoCloseable {
      * @param registryTrouble
      *            told in one line why the image's registry gives nothing at the moment, and an empty one when it does; the same may be told
      *            again, and it must not block
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             REGISTRY when that lasts so long that another node should try
      */
-    HeldContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
-            throws RuntimeFailure, InterruptedException;
+    ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+            throws ContainerRuntimeException, InterruptedException;
 
     /** The same where nobody wants to know what it waits for. */
-    default HeldContainer prepare(NodeScope scope, ContainerRequest request)
-            throws RuntimeFailure, InterruptedException {
+    default ExistingContainer prepare(NodeScope scope, ContainerRequest request)
+            throws ContainerRuntimeException, InterruptedException {
         return prepare(scope, request, _ -> {});
     }
 
@@ -73,24 +73,24 @@ public interface ContainerRuntime extends AutoCloseable {
      *            for the registry; empty: the node's own
      * @param limit
      *            for the registry's answer
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             IMAGE when every node would hear the same
      */
     Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
-            throws RuntimeFailure, InterruptedException;
+            throws ContainerRuntimeException, InterruptedException;
 
     /**
      * The platforms and volumes of an image, without pulling it: from its registry if it is named with a digest, else from this machine.
      * Empty if the machine does not have it, or if the runtime's images declare nothing of the kind.
      */
     default Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration limit)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         return Optional.empty();
     }
 
     /** The same for the image that a container was created from. */
     default Optional<ImageDetails> describeImageOf(ContainerRef container, Duration limit)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         return Optional.empty();
     }
 
@@ -102,35 +102,35 @@ public interface ContainerRuntime extends AutoCloseable {
      *            those of its request: they are in memory, which the machine may have lost since
      * @param attachments
      *            those of its request
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             NO_SUCH_CONTAINER only when it was gone before, so that it never ran
      */
-    HeldContainer start(ContainerRef container, List<TaskFile> files, Attachments attachments)
-            throws RuntimeFailure, InterruptedException;
+    ExistingContainer start(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments)
+            throws ContainerRuntimeException, InterruptedException;
 
     /** Starts one without secrets, configs and networks. */
-    default HeldContainer start(ContainerRef container) throws RuntimeFailure, InterruptedException {
-        return start(container, List.of(), Attachments.NONE);
+    default ExistingContainer start(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        return start(container, List.of(), NetworkAttachments.NONE);
     }
 
     /** Waits, as long as it takes, until the container does not run. Never answers {@code Running} or {@code Created}. */
-    ContainerState await(ContainerRef container) throws RuntimeFailure, InterruptedException;
+    ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
     /**
      * Waits, as long as it takes, until the health of a running container is another one than {@code seen}. Empty when the
      * container does not run. One thread per container: a runtime may do the checks only while somebody waits here.
      */
-    Optional<Health> awaitHealth(ContainerRef container, Health seen) throws RuntimeFailure, InterruptedException;
+    Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen) throws ContainerRuntimeException, InterruptedException;
 
     /**
      * Waits, as long as it takes, until a container that had ended runs again, which somebody else must have done. False when it never
      * will.
      */
-    boolean awaitRestart(ContainerRef container) throws RuntimeFailure, InterruptedException;
+    boolean awaitRestart(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
     /** What clients have open with the program of a running container, if this machine can tell. */
     default Optional<OpenConnections> openConnections(ContainerRef container)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         return Optional.empty();
     }
 
@@ -138,19 +138,19 @@ public interface ContainerRuntime extends AutoCloseable {
      * Asks the container to end with its stop signal, and kills it when it still runs after {@code grace}. When this
      * returns, it does not run. A container that is gone counts as stopped.
      */
-    void stop(ContainerRef container, Duration grace) throws RuntimeFailure, InterruptedException;
+    void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException;
 
     /** Removes the container and its output; kills it when it runs. A container that is gone counts as removed. */
-    void remove(ContainerRef container) throws RuntimeFailure, InterruptedException;
+    void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
     /** Deletes a volume with its data, which no container may have any more. One that is not there counts as deleted. */
-    void deleteVolume(String name) throws RuntimeFailure, InterruptedException;
+    void deleteVolume(String name) throws ContainerRuntimeException, InterruptedException;
 
     /** The last lines that the container wrote, oldest first; at most {@code lines}. */
-    List<String> logs(ContainerRef container, int lines) throws RuntimeFailure, InterruptedException;
+    List<String> logs(ContainerRef container, int lines) throws ContainerRuntimeException, InterruptedException;
 
     /** What those of the containers use that run, as far as that is found out within the limit. */
-    Readings measure(List<ContainerRef> containers, Duration limit) throws InterruptedException;
+    UsageSample measure(List<ContainerRef> containers, Duration limit) throws InterruptedException;
 
     /** What people may do with its containers. */
     TaskAccess access();
@@ -162,7 +162,7 @@ public interface ContainerRuntime extends AutoCloseable {
      *            one of its request's {@code endpointPorts}
      */
     Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
-            throws RuntimeFailure, InterruptedException;
+            throws ContainerRuntimeException, InterruptedException;
 
     /** The images that it got for tasks. */
     default ImageStore images() {

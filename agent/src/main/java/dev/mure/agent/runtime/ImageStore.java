@@ -26,5 +26,5 @@ public interface ImageStore {
      *
      * @return whether it is gone
      */
-    boolean remove(String image) throws RuntimeFailure, InterruptedException;
+    boolean remove(String image) throws ContainerRuntimeException, InterruptedException;
 }

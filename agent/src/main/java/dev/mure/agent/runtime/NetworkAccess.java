@@ -8,13 +8,13 @@ public interface NetworkAccess {
     /** Of a node that takes part in none. */
     NetworkAccess NONE = task -> {
         if (task.getAddressesCount() == 0) {
-            return Attachments.NONE;
+            return NetworkAttachments.NONE;
         }
-        throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, "this node takes part in no networks");
+        throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "this node takes part in no networks");
     };
 
     /** To be called before the task's container is made and again before it starts. Blocks while that lasts. */
-    Attachments attach(Assignment task) throws RuntimeFailure, InterruptedException;
+    NetworkAttachments attach(Assignment task) throws ContainerRuntimeException, InterruptedException;
 
     /** The engine lacks one that it had: it is made anew soon. Does not block. */
     default void missing() {}

@@ -8,10 +8,10 @@ import java.io.IOException;
 public interface RunningCommand extends AutoCloseable {
 
     /** The next output; the last one is the exit code. */
-    TaskOutput read() throws IOException, RuntimeFailure, InterruptedException;
+    TaskOutput read() throws IOException, ContainerRuntimeException, InterruptedException;
 
     /** Gives it input, the end of it, or another size of its terminal. */
-    void write(TaskInput input) throws IOException, RuntimeFailure, InterruptedException;
+    void write(TaskInput input) throws IOException, ContainerRuntimeException, InterruptedException;
 
     /** Lets go of it. Its processes may go on: see {@link CommandProcesses}. */
     @Override

@@ -19,8 +19,8 @@ public interface TaskAccess {
 
     /** Reads a log; one that is followed until the container has ended. */
     void readLog(ContainerRef container, LogPart part, LogSink sink)
-            throws RuntimeFailure, IOException, InterruptedException;
+            throws ContainerRuntimeException, IOException, InterruptedException;
 
     /** Starts a command in a running container. */
-    RunningCommand run(ContainerRef container, TaskCommand command) throws RuntimeFailure, InterruptedException;
+    RunningCommand run(ContainerRef container, TaskCommand command) throws ContainerRuntimeException, InterruptedException;
 }

@@ -1,11 +1,11 @@
 package dev.mure.agent.session;
 
 import dev.mure.agent.images.ImageCleanup;
-import dev.mure.agent.routes.RouteBook;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.routes.RouteAssembler;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
-import dev.mure.agent.task.HeldTasks;
+import dev.mure.agent.task.TaskRegistry;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.Assignments;
@@ -60,18 +60,18 @@ public final class SessionClient {
     private final String nodeName;
     private final Supplier<NodeDescription> description;
     private final ClusterFile cluster;
-    private final HeldTasks tasks;
+    private final TaskRegistry tasks;
     private final StatusOutbox outbox;
-    private final NodeAnswers answers;
+    private final QueryHandler answers;
     private final ImageCleanup images;
-    private final RouteBook routes;
+    private final RouteAssembler routes;
     private final Function<String, ManagedChannel> dial;
     private final SessionSettings settings;
     private final Random random;
     private final Consumer<NodeStanding> standing;
     private final Supplier<String> trouble;
     private final Supplier<Optional<AttachedContainers>> containers;
-    private final ManagerRoster roster;
+    private final ManagerSelector roster;
 
     // Only the thread of run().
     private int fruitless;
@@ -95,8 +95,8 @@ public final class SessionClient {
      */
     public SessionClient(String nodeId, String nodeName, Supplier<NodeDescription> description, List<String> join,
             ClusterFile cluster,
-            HeldTasks tasks, StatusOutbox outbox, NodeAnswers answers, ImageCleanup images,
-            RouteBook routes, Function<String, ManagedChannel> dial,
+            TaskRegistry tasks, StatusOutbox outbox, QueryHandler answers, ImageCleanup images,
+            RouteAssembler routes, Function<String, ManagedChannel> dial,
             SessionSettings settings,
             Random random, Consumer<NodeStanding> standing, Supplier<String> trouble,
             Supplier<Optional<AttachedContainers>> containers) {
@@ -115,7 +115,7 @@ public final class SessionClient {
         this.standing = standing;
         this.trouble = trouble;
         this.containers = containers;
-        this.roster = new ManagerRoster(join, cluster.record().managers(), random);
+        this.roster = new ManagerSelector(join, cluster.record().managers(), random);
     }
 
     /**
@@ -136,7 +136,7 @@ public final class SessionClient {
                             "manager " + manager + " refuses this node: " + e.reason());
                 }
                 complain("manager " + manager + ": " + e.reason());
-            } catch (RuntimeFailure e) {
+            } catch (ContainerRuntimeException e) {
                 fruitless++;
                 complain("the node can't take tasks yet: " + e.reason());
             }
@@ -144,7 +144,7 @@ public final class SessionClient {
         }
     }
 
-    private void takeOverContainers() throws RuntimeFailure, InterruptedException {
+    private void takeOverContainers() throws ContainerRuntimeException, InterruptedException {
         String known = cluster.record().clusterId();
         if (!known.isEmpty()) {
             adopt(known);
@@ -152,10 +152,10 @@ public final class SessionClient {
     }
 
     /** Without its engine the node holds a session too: what runs there is left alone, and everybody can see what is wrong. */
-    private void adopt(String clusterId) throws RuntimeFailure, InterruptedException {
+    private void adopt(String clusterId) throws ContainerRuntimeException, InterruptedException {
         try {
             tasks.adopt(clusterId);
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             if (trouble.get().isEmpty()) {
                 throw e;
             }
@@ -165,7 +165,7 @@ public final class SessionClient {
 
     /** One session, from hello to its end. */
     private void converse(String manager)
-            throws SessionEndedException, WrongClusterException, RuntimeFailure, InterruptedException {
+            throws SessionEndedException, WrongClusterException, ContainerRuntimeException, InterruptedException {
         fruitless++;
         ManagedChannel channel = dial.apply(manager);
         try (ManagerStream stream = ManagerStream.open(channel)) {
@@ -219,7 +219,7 @@ public final class SessionClient {
 
     /** Remembers the cluster before anything is done for it, so that a restarted agent knows whose containers it holds. */
     private void join(String manager, String clusterId)
-            throws WrongClusterException, RuntimeFailure, InterruptedException {
+            throws WrongClusterException, ContainerRuntimeException, InterruptedException {
         String known = cluster.record().clusterId();
         if (known.isEmpty()) {
             cluster.update(record -> record.joined(clusterId));

@@ -1,6 +1,6 @@
 package dev.mure.agent.session;
 
-import dev.mure.trust.Distrust;
+import dev.mure.trust.TrustFailureReason;
 import io.grpc.Status;
 import java.util.Optional;
 
@@ -36,7 +36,7 @@ final class SessionEndedException extends Exception {
 
     private static String describe(Status status) {
         Throwable cause = status.getCause();
-        Optional<String> distrust = Distrust.in(cause);
+        Optional<String> distrust = TrustFailureReason.in(cause);
         if (distrust.isPresent()) {
             return distrust.get();
         }

@@ -1,7 +1,7 @@
 package dev.mure.agent.session;
 
 import dev.mure.agent.task.StatusSink;
-import dev.mure.agent.task.Urgency;
+import dev.mure.agent.task.ReportPriority;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.TaskStatus;
@@ -45,13 +45,13 @@ public final class StatusOutbox implements StatusSink {
     }
 
     @Override
-    public void report(String taskId, TaskStatus status, Urgency urgency) {
+    public void report(String taskId, TaskStatus status, ReportPriority urgency) {
         lock.lock();
         try {
             Entry waiting = entries.get(taskId);
             // A task only moves forward, so the newest is the furthest; an end is never overwritten whatever comes.
             if (waiting == null || waiting.status().getState().getNumber() <= status.getState().getNumber()) {
-                long due = System.nanoTime() + (urgency == Urgency.AT_ONCE ? 0 : lingerNanos);
+                long due = System.nanoTime() + (urgency == ReportPriority.AT_ONCE ? 0 : lingerNanos);
                 entries.put(taskId, new Entry(status, waiting == null || isOnItsWay(taskId, waiting)
                         ? due
                         : Math.min(due, waiting.dueNanos())));

@@ -40,9 +40,9 @@ public final class ClusterFile implements AutoCloseable {
     }
 
     /** Reads the file, if there is one. Makes its folder. */
-    public static ClusterFile open(Path folder) throws IOException {
-        Files.createDirectories(folder);
-        Path file = folder.resolve("cluster");
+    public static ClusterFile open(Path directory) throws IOException {
+        Files.createDirectories(directory);
+        Path file = directory.resolve("cluster");
         return new ClusterFile(file, read(file));
     }
 

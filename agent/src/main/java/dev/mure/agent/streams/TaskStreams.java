@@ -3,10 +3,10 @@ package dev.mure.agent.streams;
 import dev.mure.agent.runtime.CommandProcesses;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RunningCommand;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.LogPart;
@@ -71,15 +71,15 @@ public final class TaskStreams implements AutoCloseable {
     /**
      * Begins a stream; the call to the manager follows.
      *
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             if the task has nothing of the kind
      */
-    public void open(OpenStream wanted) throws RuntimeFailure, InterruptedException {
-        HeldContainer held = runtime.find(scope.get(), wanted.getTaskId())
-                .orElseThrow(() -> new RuntimeFailure(RuntimeFailure.Kind.NO_SUCH_CONTAINER,
+    public void open(OpenStream wanted) throws ContainerRuntimeException, InterruptedException {
+        ExistingContainer held = runtime.find(scope.get(), wanted.getTaskId())
+                .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
                         "task " + wanted.getTaskId() + " has no container"));
         if (!places.tryAcquire()) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "this node has " + MOST + " open streams: end some");
         }
         boolean begun = false;
@@ -103,16 +103,16 @@ public final class TaskStreams implements AutoCloseable {
     /** What a stream does while its call is open. */
     private interface Work {
         void run(BlockingClientCall<AgentStreamMessage, TaskInput> call)
-                throws IOException, RuntimeFailure, StatusException, InterruptedException;
+                throws IOException, ContainerRuntimeException, StatusException, InterruptedException;
     }
 
-    private Work work(ContainerRef container, OpenStream wanted) throws RuntimeFailure, InterruptedException {
+    private Work work(ContainerRef container, OpenStream wanted) throws ContainerRuntimeException, InterruptedException {
         return switch (wanted.getKindCase()) {
             case LOG -> readLog(container, wanted.getLog());
             case COMMAND -> run(container, wanted.getStreamId(), wanted.getCommand());
             case PORT -> connect(container, wanted.getPort());
             case KIND_NOT_SET ->
-                    throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+                    throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                             "this agent is older than the request");
         };
     }
@@ -129,7 +129,7 @@ public final class TaskStreams implements AutoCloseable {
             call.write(AgentStreamMessage.newBuilder().setStreamId(wanted.getStreamId()).build());
             try {
                 work.run(call);
-            } catch (RuntimeFailure | IOException e) {
+            } catch (ContainerRuntimeException | IOException e) {
                 sendTrouble(call, e);
             }
             call.halfClose();
@@ -168,7 +168,7 @@ public final class TaskStreams implements AutoCloseable {
 
     /** Started before the manager is called, which hears at once if that is in vain. */
     private Work run(ContainerRef container, String id, TaskCommand wanted)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         CommandProcesses processes = CommandProcesses.of(scope.get().nodeId(), id);
         RunningCommand command =
                 runtime.access().run(container, wanted.toBuilder().addEnv(processes.variable()).build());
@@ -188,15 +188,15 @@ public final class TaskStreams implements AutoCloseable {
     }
 
     /** Tried before the manager is called, which hears at once if nobody listens there. */
-    private Work connect(ContainerRef container, int port) throws RuntimeFailure, InterruptedException {
+    private Work connect(ContainerRef container, int port) throws ContainerRuntimeException, InterruptedException {
         InetSocketAddress address = runtime.endpoint(container, PortConfig.Protocol.TCP, port)
-                .orElseThrow(() -> new RuntimeFailure(RuntimeFailure.Kind.APPLICATION,
+                .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                         "port " + port + " of the task can't be reached from its node"));
         PortConnection connection;
         try {
             connection = PortConnection.open(address);
         } catch (IOException e) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.APPLICATION,
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                     "port " + port + " of the task: " + e.getMessage(), e);
         }
         return call -> {
@@ -240,7 +240,7 @@ public final class TaskStreams implements AutoCloseable {
     }
 
     /** A command that reads no more does not end the stream: what it writes still counts. */
-    private static void write(RunningCommand command, TaskInput input) throws RuntimeFailure, InterruptedException {
+    private static void write(RunningCommand command, TaskInput input) throws ContainerRuntimeException, InterruptedException {
         try {
             command.write(input);
         } catch (IOException e) {
@@ -256,7 +256,7 @@ public final class TaskStreams implements AutoCloseable {
                     send(call, output);
                 }
                 send(call, output);
-            } catch (IOException | RuntimeFailure e) {
+            } catch (IOException | ContainerRuntimeException e) {
                 sendTrouble(call, e);
             }
         } catch (StatusException | InterruptedException e) {

@@ -2,7 +2,7 @@ package dev.mure.agent.task;
 
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.node.Architecture;
 import dev.mure.node.Platform;
 import dev.mure.v1.ImageDetails;
@@ -28,7 +28,7 @@ final class ExecFormatError {
         Optional<ImageDetails> image;
         try {
             image = runtime.describeImageOf(container, LIMIT);
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             image = Optional.empty();
         }
         String node = Platform.os() + '/' + Architecture.normalize(Platform.architecture());

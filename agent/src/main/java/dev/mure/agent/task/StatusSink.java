@@ -7,7 +7,7 @@ import dev.mure.v1.VolumeDeletion;
 public interface StatusSink {
 
     /** Must not block. States of a task come in order, each above the one before. */
-    void report(String taskId, TaskStatus status, Urgency urgency);
+    void report(String taskId, TaskStatus status, ReportPriority urgency);
 
     /** What became of a volume that was to be deleted. Must not block. */
     void report(VolumeDeletion volume);

@@ -3,7 +3,7 @@ package dev.mure.agent.task;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.OpenConnections;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -55,12 +55,12 @@ final class StopCall {
     }
 
     /** Waits for the answer and throws the failure, if it is one. */
-    void requireSuccess() throws RuntimeFailure, InterruptedException {
+    void requireSuccess() throws ContainerRuntimeException, InterruptedException {
         try {
             boolean _ = call.get();
         } catch (ExecutionException e) {
             switch (e.getCause()) {
-                case RuntimeFailure failure -> throw failure;
+                case ContainerRuntimeException failure -> throw failure;
                 case null, default -> throw new IllegalStateException(e.getCause());
             }
         }

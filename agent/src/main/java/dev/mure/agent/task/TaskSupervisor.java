@@ -1,16 +1,16 @@
 package dev.mure.agent.task;
 
-import dev.mure.agent.files.FileContents;
+import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.UnusableFileException;
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RegistryLogins;
-import dev.mure.agent.runtime.RuntimeFailure;
-import dev.mure.agent.task.Step.Action;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.node.Deadline;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.TaskState;
@@ -29,21 +29,21 @@ final class TaskSupervisor implements Runnable {
     /** From the end of a stop to the news of the container's end; when it takes longer, the news got lost. */
     private static final Duration NEWS_LIMIT = Duration.ofSeconds(5);
 
-    private final KnownTask task;
+    private final TaskController task;
     private final NodeScope scope;
     private final ContainerRuntime runtime;
-    private final FileContents files;
+    private final FileContentCache files;
     private final NetworkAccess networks;
-    private final TaskReports reports;
+    private final TaskStatusReporter reports;
     private final SupervisionSettings settings;
-    private final Consumer<KnownTask> onEnd;
+    private final Consumer<TaskController> onEnd;
     private Backoff trouble;
     private boolean announced;
 
     /** @param onEnd called when the task has ended and again when it is done */
-    TaskSupervisor(KnownTask task, NodeScope scope, ContainerRuntime runtime, FileContents files,
-            NetworkAccess networks, TaskReports reports,
-            SupervisionSettings settings, Consumer<KnownTask> onEnd) {
+    TaskSupervisor(TaskController task, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
+            NetworkAccess networks, TaskStatusReporter reports,
+            SupervisionSettings settings, Consumer<TaskController> onEnd) {
         this.task = task;
         this.scope = scope;
         this.runtime = runtime;
@@ -105,7 +105,7 @@ final class TaskSupervisor implements Runnable {
             if (action != Action.LOOK) { // It only tells what to try next.
                 trouble = Backoff.none(settings);
             }
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             failed(action, e);
         } catch (InterruptedException e) {
             // An order made it pointless, or the agent ends: the next turn tells which.
@@ -115,21 +115,21 @@ final class TaskSupervisor implements Runnable {
         }
     }
 
-    private void failed(Action action, RuntimeFailure failure) {
+    private void failed(Action action, ContainerRuntimeException failure) {
         if (trouble.isFirst()) {
-            log.warn("Task {}: {} failed: {}", task.taskId(), action, TaskReports.cut(failure.reason()));
+            log.warn("Task {}: {} failed: {}", task.taskId(), action, TaskStatusReporter.cut(failure.reason()));
         }
-        if (failure.kind() == RuntimeFailure.Kind.NO_SUCH_NETWORK) {
+        if (failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_NETWORK) {
             networks.missing();
         }
-        if (failure.kind() != RuntimeFailure.Kind.NO_SUCH_CONTAINER) {
+        if (failure.kind() != ContainerRuntimeException.Kind.NO_SUCH_CONTAINER) {
             trouble = trouble.next();
         }
         task.failed(action, failure, trouble.lastsTooLong());
     }
 
-    private void start() throws RuntimeFailure, InterruptedException {
-        Attachments attachments = networks.attach(task.assignment());
+    private void start() throws ContainerRuntimeException, InterruptedException {
+        NetworkAttachments attachments = networks.attach(task.assignment());
         task.found(Optional.of(runtime.start(task.container(), files(), attachments)));
         if (!attachments.networks().isEmpty()) {
             networks.started();
@@ -137,7 +137,7 @@ final class TaskSupervisor implements Runnable {
     }
 
     /** Over when the end is known, which may be before the runtime answers. */
-    private void stop() throws RuntimeFailure, InterruptedException {
+    private void stop() throws ContainerRuntimeException, InterruptedException {
         Assignment order = task.assignment();
         boolean serves = order.getEndpointPortsCount() > 0 || order.getAddressesCount() > 0;
         StopCall call = StopCall.begin(task.taskId(), runtime, task.container(),
@@ -162,16 +162,16 @@ final class TaskSupervisor implements Runnable {
         }
     }
 
-    private List<TaskFile> files() throws RuntimeFailure {
+    private List<TaskFile> files() throws ContainerRuntimeException {
         Assignment order = task.assignment();
         try {
             return files.of(order, name(order));
         } catch (UnusableFileException e) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, String.valueOf(e.getMessage()), e);
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, String.valueOf(e.getMessage()), e);
         }
     }
 
-    private ContainerRequest request() throws RuntimeFailure, InterruptedException {
+    private ContainerRequest request() throws ContainerRuntimeException, InterruptedException {
         Assignment order = task.assignment();
         return new ContainerRequest(task.taskId(), order.getServiceId(), order.getServiceName(), order.getRevision(),
                 order.getSlot(), order.getSpec(),

@@ -1,7 +1,7 @@
 package dev.mure.agent.task;
 
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.VolumeDeletion;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -59,9 +59,9 @@ final class VolumeRemover implements AutoCloseable {
             runtime.deleteVolume(name);
             log.info("Deleted volume {}", name);
             return "";
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             log.debug("Volume {}: not deleted yet", name, e);
-            return TaskReports.cut(e.reason());
+            return TaskStatusReporter.cut(e.reason());
         }
     }
 

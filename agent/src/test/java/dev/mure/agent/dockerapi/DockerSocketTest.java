@@ -52,7 +52,7 @@ class DockerSocketTest {
     void nextAgentAdoptsTheSameFile() throws IOException {
         Object inode = Files.getAttribute(path, "unix:ino");
         assertThat(Files.getAttribute(DockerSocket.open(directory, Map.of()).path(), "unix:ino")).isEqualTo(inode);
-        Optional<Socket> adopted = SocketKeeper.adopt(path);
+        Optional<Socket> adopted = SocketHolder.adopt(path);
         assertThat(adopted).isPresent();
         adopted.get().close();
     }
@@ -70,20 +70,20 @@ class DockerSocketTest {
         try (ServerSocketChannel other = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             other.bind(UnixDomainSocketAddress.of(path));
         }
-        assertThat(SocketKeeper.adopt(path)).isEmpty();
+        assertThat(SocketHolder.adopt(path)).isEmpty();
     }
 
     @Test
     void refusesASocketOfAnotherUser() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "changing owners needs root");
         Files.setAttribute(Path.of("/proc/" + keeper.pid() + "/fd/3"), "unix:uid", NOBODY);
-        assertThat(SocketKeeper.adopt(path)).isEmpty();
+        assertThat(SocketHolder.adopt(path)).isEmpty();
     }
 
     @Test
     void refusesAFileOfAnotherUser() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "changing owners needs root");
         Files.setAttribute(path, "unix:uid", NOBODY, LinkOption.NOFOLLOW_LINKS);
-        assertThat(SocketKeeper.adopt(path)).isEmpty();
+        assertThat(SocketHolder.adopt(path)).isEmpty();
     }
 }

@@ -18,7 +18,7 @@ final class ProxyFixture implements AutoCloseable {
 
     /** Longer than any test. */
     static final Duration NEVER = Duration.ofHours(1);
-    static final Timeouts NO_TIMEOUTS = new Timeouts(NEVER, NEVER, NEVER, NEVER, NEVER);
+    static final ProxyTimeouts NO_TIMEOUTS = new ProxyTimeouts(NEVER, NEVER, NEVER, NEVER, NEVER);
 
     final StubBackend engine;
     final DockerSocketProxy proxy;
@@ -28,7 +28,7 @@ final class ProxyFixture implements AutoCloseable {
     private final Path directory;
     private final List<StubBackend> managers = new ArrayList<>();
 
-    ProxyFixture(Path directory, Timeouts timeouts) throws IOException {
+    ProxyFixture(Path directory, ProxyTimeouts timeouts) throws IOException {
         this.directory = directory;
         engine = new StubBackend(directory.resolve("engine.sock")).on("GET /networks", 200, "[]");
         proxy = new DockerSocketProxy(DockerSocket.open(directory, Map.of()),

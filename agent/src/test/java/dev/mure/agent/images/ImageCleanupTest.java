@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.ImageStore;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,9 +31,9 @@ class ImageCleanupTest {
         }
 
         @Override
-        public synchronized boolean remove(String image) throws RuntimeFailure {
+        public synchronized boolean remove(String image) throws ContainerRuntimeException {
             if (image.equals("broken")) {
-                throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, "input/output error");
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "input/output error");
             }
             return !image.equals("used") && images.remove(image);
         }
@@ -90,8 +90,8 @@ class ImageCleanupTest {
     }
 
     @Test
-    void measuresTheDiskOfAFolder(@TempDir Path folder) throws Exception {
-        assertThat(new DataDisks(() -> List.of(folder)).percentFull()).isBetween(1, 100);
+    void measuresTheDiskOfADirectory(@TempDir Path directory) throws Exception {
+        assertThat(new DataDisks(() -> List.of(directory)).percentFull()).isBetween(1, 100);
         assertThat(new DataDisks(List::of).percentFull()).isZero();
     }
 }

@@ -15,14 +15,14 @@ class QueryFuzzTest {
 
     @Test
     void questions() {
-        Names names = new TestNetworks().network("shop", "127.64.0.0/18", false).names();
+        DnsTable names = new TestNetworks().network("shop", "127.64.0.0/18", false).names();
         Fuzz.refusing(DecoderException.class).bytes(List.of(
-                TestAsker.question("tasks.db", DnsRecordType.A),
-                TestAsker.question("5.0.64.127.in-addr.arpa", DnsRecordType.PTR)), Fuzz.runs() * 10, bytes -> {
-                    Query query = Query.read(bytes);
+                TestDnsClient.question("tasks.db", DnsRecordType.A),
+                TestDnsClient.question("5.0.64.127.in-addr.arpa", DnsRecordType.PTR)), Fuzz.runs() * 10, bytes -> {
+                    DnsRequest query = DnsRequest.read(bytes);
                     names.answer("127.64.1.1", query.name());
-                    query.addresses(List.of("127.64.1.1", "127.64.1.2"), Query.UDP_LIMIT);
-                    query.host("db.1.t1", Query.UDP_LIMIT);
+                    query.addresses(List.of("127.64.1.1", "127.64.1.2"), DnsRequest.UDP_LIMIT);
+                    query.host("db.1.t1", DnsRequest.UDP_LIMIT);
                     query.refusal(DnsResponseCode.NXDOMAIN);
                 });
     }

@@ -49,8 +49,8 @@ final class TestNetworks {
         return this;
     }
 
-    Names names() {
-        return Names.of(mesh.build(), routes, ownTasks);
+    DnsTable names() {
+        return DnsTable.of(mesh.build(), routes, ownTasks);
     }
 
     static Route.Builder route(String service, RouteNetwork... networks) {

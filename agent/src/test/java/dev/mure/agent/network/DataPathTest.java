@@ -1,10 +1,10 @@
 package dev.mure.agent.network;
 
-import static dev.mure.agent.network.Tables.BACK;
-import static dev.mure.agent.network.Tables.SHOP;
-import static dev.mure.agent.network.Tables.mesh;
-import static dev.mure.agent.network.Tables.network;
-import static dev.mure.agent.network.Tables.route;
+import static dev.mure.agent.network.SampleNetworkTables.BACK;
+import static dev.mure.agent.network.SampleNetworkTables.SHOP;
+import static dev.mure.agent.network.SampleNetworkTables.mesh;
+import static dev.mure.agent.network.SampleNetworkTables.network;
+import static dev.mure.agent.network.SampleNetworkTables.route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.network.DataPath.Bridge;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What a node should have, by what managers say. */
 class DataPathTest {
 
-    private static final MachineView BARE = new MachineView(List.of(), List.of());
+    private static final HostNetworkState BARE = new HostNetworkState(List.of(), List.of());
 
     private static DataPath of(int node, Mesh mesh, Route... routes) {
         return DataPath.of(new NetworkTable(mesh, List.of(routes)), "node" + node, "mure-wg", BARE);
@@ -149,14 +149,14 @@ class DataPathTest {
         String lan = """
                 [{"dst": "10.64.3.0/24", "dev": "eth1"}]""";
         DataPath path = DataPath.of(new NetworkTable(mesh, List.of(route(SHOP, "10.64.0.5", "10.64.0.200"))), "node1",
-                "mure-wg", MachineView.parse("[]", lan));
+                "mure-wg", HostNetworkState.parse("[]", lan));
         assertThat(path.refused()).containsEntry(SHOP, "10.64.0.0/18 overlaps 10.64.3.0/24 (eth1)")
                 .containsEntry(BACK, "its range none is none");
         assertThat(path.bridges()).isEmpty();
         assertThat(path.firewall()).doesNotContain("10.64.");
 
         DataPath first = DataPath.of(new NetworkTable(mesh, List.of()), "node1", "mure-wg",
-                MachineView.parse("""
+                HostNetworkState.parse("""
                         [{"ifindex": 7, "ifname": "mure-shop567890"}]""", lan));
         assertThat(first.bridges()).as("it was there first").hasSize(1);
     }

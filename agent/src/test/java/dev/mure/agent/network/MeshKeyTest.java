@@ -15,11 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
 class MeshKeyTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void staysAndIsItsOwnersOnly() throws IOException {
-        Path file = folder.resolve("key");
+        Path file = directory.resolve("key");
         MeshKey made = MeshKey.open(file);
         assertThat(made.publicKey()).hasSize(32);
         assertThat(MeshKey.open(file).publicKey()).isEqualTo(made.publicKey());
@@ -30,7 +30,7 @@ class MeshKeyTest {
     @Test
     void thePublicKeyIsThatOfWireGuard() throws IOException {
         HexFormat hex = HexFormat.of();
-        Path file = folder.resolve("key");
+        Path file = directory.resolve("key");
         Files.writeString(file, Base64.getEncoder().encodeToString(
                 hex.parseHex("77076d0a7318a57d3c16c17251b26645df4c2f92ebc0992ac177fba51db92c2a")));
         assertThat(hex.formatHex(MeshKey.open(file).publicKey()))
@@ -39,7 +39,7 @@ class MeshKeyTest {
 
     @Test
     void aBrokenOneSaysWhatToDo() throws IOException {
-        Path file = folder.resolve("key");
+        Path file = directory.resolve("key");
         for (String content : new String[]{"", "?", "c2hvcnQ="}) {
             Files.writeString(file, content);
             assertThatExceptionOfType(IOException.class).isThrownBy(() -> MeshKey.open(file))

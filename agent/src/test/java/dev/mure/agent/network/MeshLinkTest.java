@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MeshLinkTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** Else the interface would lose its key and all peers with an agent that is killed right then. */
     @Test
@@ -27,13 +27,13 @@ class MeshLinkTest {
 
     /** What `wg` gets. */
     private String configured(String said) throws IOException, InterruptedException {
-        Path got = folder.resolve("got");
+        Path got = directory.resolve("got");
         Files.writeString(got, "nothing");
-        Path wg = folder.resolve("wg");
+        Path wg = directory.resolve("wg");
         Files.writeString(wg, "#!/bin/sh\ncat \"$3\" >" + got + "\n");
         Files.setPosixFilePermissions(wg, PosixFilePermissions.fromString("rwx------"));
         ProcessBuilder shell = new ProcessBuilder("sh", "-c", MeshLink.SYNC, "mure-test");
-        shell.environment().merge("PATH", folder.toString(), (path, own) -> own + ":" + path);
+        shell.environment().merge("PATH", directory.toString(), (path, own) -> own + ":" + path);
         Process process = shell.start();
         try (OutputStream input = process.getOutputStream()) {
             input.write(said.getBytes(StandardCharsets.UTF_8));

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.RuntimeFailure;
-import dev.mure.node.PacketSize;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.node.Mtu;
 import dev.mure.v1.Label;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Mesh;
@@ -371,13 +371,13 @@ class NodeNetworksTest {
     void aRemovedNetworkGoesFromTheEngineToo() throws Exception {
         TestHost host = lan.host(2);
         MeshNetwork.Builder small = network("short67890", "short", "10.64.128.0/24");
-        small.getNetworkBuilder().addOptions(Label.newBuilder().setKey(PacketSize.OPTION).setValue("1300"));
+        small.getNetworkBuilder().addOptions(Label.newBuilder().setKey(Mtu.OPTION).setValue("1300"));
         Mesh more = mesh.toBuilder().addNetworks(small).build();
         follow(host, new NetworkTable(more, List.of(web())));
         List<String> without = host.traces();
         assertThat(host.networks().join("short67890", SOON)).isEqualTo("short");
         assertThat(host.traces()).contains("short");
-        assertThat(host.docker("network", "inspect", "short")).contains("\"" + PacketSize.OPTION + "\": \"1300\"");
+        assertThat(host.docker("network", "inspect", "short")).contains("\"" + Mtu.OPTION + "\": \"1300\"");
         follow(host, new NetworkTable(mesh, List.of(web())));
         await().atMost(SOON).until(() -> !host.traces().contains("short"));
         assertThat(host.run("ip", "route")).doesNotContain("10.64.128.");
@@ -387,7 +387,7 @@ class NodeNetworksTest {
     /** Else it would take packets that are for somebody else. */
     @Test
     void aNetworkIsNotMadeWhereItsAddressesAreTaken() {
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> lan.host(1).networks().join(CLASH, SOON))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lan.host(1).networks().join(CLASH, SOON))
                 .withMessageMatching("network " + CLASH
                         + " is not on this node: 10.9.0.0/16 overlaps 10.9.1.0/24 \\(br-[0-9a-f]+\\)");
     }

@@ -29,7 +29,7 @@ class PortFirewallTest {
     private static final Port UDP = new Port(Protocol.UDP, 8080);
 
     /** All tasks that it knows are of the first node, whose only addresses are of `eth0`. */
-    private static final TaskPlaces PLACES = new TaskPlaces() {
+    private static final PortLocator PLACES = new PortLocator() {
 
         @Override
         public Optional<InetSocketAddress> of(String task, IngressPort port) {
@@ -53,7 +53,7 @@ class PortFirewallTest {
     }
 
     private static PortFirewall of(boolean mesh, Route route) throws InterruptedException {
-        Mesh nodesOfMesh = mesh ? Tables.mesh(3) : Mesh.getDefaultInstance();
+        Mesh nodesOfMesh = mesh ? SampleNetworkTables.mesh(3) : Mesh.getDefaultInstance();
         return PortFirewall.of(new RouteTable(Map.of("web", route), Set.of(), nodesOfMesh), "node1", mesh, true,
                 PLACES);
     }

@@ -47,7 +47,7 @@ class PortRulesTest {
         }
     }
 
-    private static final TaskPlaces PLACES = new TaskPlaces() {
+    private static final PortLocator PLACES = new PortLocator() {
 
         @Override
         public Optional<InetSocketAddress> of(String taskId, IngressPort port) {
@@ -61,7 +61,7 @@ class PortRulesTest {
     };
 
     private static PortRules rules() {
-        return new PortRules(MachineCommands.inNamespace(host.name()), host.nodeId(), () -> false, () -> PLACES);
+        return new PortRules(HostCommandRunner.inNamespace(host.name()), host.nodeId(), () -> false, () -> PLACES);
     }
 
     private static IngressPort.Builder port(int published) {
@@ -85,7 +85,7 @@ class PortRulesTest {
         String container = host.docker("inspect", "-f", "{{.State.Pid}}", "task").strip();
         return new ProcessBuilder("nsenter", "-n", "-t", container,
                 ProcessHandle.current().info().command().orElseThrow(),
-                "-cp", System.getProperty("java.class.path"), Echo.class.getName(), "80").inheritIO().start();
+                "-cp", System.getProperty("java.class.path"), UdpEcho.class.getName(), "80").inheritIO().start();
     }
 
     @Test

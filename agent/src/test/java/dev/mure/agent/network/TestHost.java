@@ -41,57 +41,57 @@ final class TestHost {
     private final String namespace;
     private final int number;
     private final String device;
-    private final Path folder;
+    private final Path directory;
     private final List<Process> servers = new ArrayList<>();
     private final Process engine;
     private NodeNetworks networks;
 
-    private TestHost(String prefix, int number, Path folder) throws IOException {
+    private TestHost(String prefix, int number, Path directory) throws IOException {
         this.namespace = "mure-path-" + prefix + number;
         this.number = number;
         // The sockets of wireguard-go are known by this name on the whole machine.
         this.device = "mure-" + prefix + number;
-        this.folder = folder;
+        this.directory = directory;
         this.engine = launch();
         this.networks = open();
     }
 
     /** Begins to start one, whose namespace is there. */
-    static TestHost start(String prefix, int number, Path folder) throws IOException {
-        return new TestHost(prefix, number, Files.createDirectories(folder.resolve("host" + number)));
+    static TestHost start(String prefix, int number, Path directory) throws IOException {
+        return new TestHost(prefix, number, Files.createDirectories(directory.resolve("host" + number)));
     }
 
     private Process launch() throws IOException {
-        Path config = folder.resolve("daemon.json");
+        Path config = directory.resolve("daemon.json");
         Files.writeString(config, "{}");
-        Files.deleteIfExists(folder.resolve("pid"));
+        Files.deleteIfExists(directory.resolve("pid"));
         return new ProcessBuilder("nsenter", "--net=/run/netns/" + namespace, "dockerd", "-H", socket(), "--data-root",
-                folder.resolve("data").toString(), "--exec-root", folder.resolve("exec").toString(), "--pidfile",
-                folder.resolve("pid").toString(), "--config-file", config.toString(), "--bridge", "none")
+                directory.resolve("data").toString(), "--exec-root", directory.resolve("exec").toString(), "--pidfile",
+                directory.resolve("pid").toString(), "--config-file", config.toString(), "--bridge", "none")
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(folder.resolve("log").toFile()))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("log").toFile()))
                 .start();
     }
 
     /** As the next agent does it, or another one on the same machine. */
     NodeNetworks open() {
-        return new NodeNetworks(new NodeNetworks.Settings(nodeId(), folder.resolve("mesh-key"), () -> PORT, device),
-                MachineCommands.inNamespace(namespace), Optional.of(new DockerNetworks(socket())));
+        return new NodeNetworks(new NodeNetworks.Settings(nodeId(), directory.resolve("mesh-key"), () -> PORT, device),
+                HostCommandRunner.inNamespace(namespace), Optional.of(new DockerNetworks(socket())));
     }
 
     void awaitEngine(Path image) throws IOException, InterruptedException {
         await().atMost(START_LIMIT).pollInterval(Duration.ofMillis(100)).until(() -> {
             if (!engine.isAlive()) {
-                throw new IllegalStateException("dockerd ended: " + Files.readString(folder.resolve("log")));
+                throw new IllegalStateException("dockerd ended: " + Files.readString(directory.resolve("log")));
             }
-            return Files.exists(folder.resolve("docker.sock"))
+            return Files.exists(directory.resolve("docker.sock"))
                     && exec(List.of("docker", "-H", socket(), "info")).isPresent();
         });
         String _ = docker("import", "-c", "ENV PATH=/bin", image.toString(), IMAGE);
     }
 
     private String socket() {
-        return "unix://" + folder.resolve("docker.sock");
+        return "unix://" + directory.resolve("docker.sock");
     }
 
     String nodeId() {
@@ -157,7 +157,7 @@ final class TestHost {
     /** The host itself answers where name servers do. */
     void serveNames() throws IOException {
         servers.add(new ProcessBuilder("ip", "netns", "exec", namespace, "sh", "-c", SERVER, namespace,
-                folder.resolve("www").toString(), "53").start());
+                directory.resolve("www").toString(), "53").start());
     }
 
     /** What a container hears from a web server: `NAME ADDRESS`, where the address is its own as it is seen there. */
@@ -210,7 +210,7 @@ final class TestHost {
     }
 
     boolean hasKey() {
-        return Files.exists(folder.resolve("mesh-key"));
+        return Files.exists(directory.resolve("mesh-key"));
     }
 
     /** What can be seen of networks: interfaces, routes, rules, and what the engine has. */
@@ -282,17 +282,17 @@ final class TestHost {
             engine.destroyForcibly().waitFor();
         }
         var _ = exec(List.of("ip", "-n", namespace, "link", "del", device));
-        MachineLock lock = MachineLock.of(device);
+        MeshLock lock = MeshLock.of(device);
         if (lock.take()) {
             lock.remove();
         }
         for (String mount : Files.readAllLines(Path.of("/proc/self/mounts")).reversed()) {
             String place = mount.split(" ", -1)[1];
-            if (place.startsWith(folder + "/")) {
+            if (place.startsWith(directory + "/")) {
                 var _ = exec(List.of("umount", "-l", place));
             }
         }
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);
             }

@@ -23,10 +23,10 @@ final class TestLan {
     private final String prefix = String.format("%04x", ThreadLocalRandom.current().nextInt(1 << 16));
     private final List<String> namespaces = new ArrayList<>();
     private final List<TestHost> hosts = new ArrayList<>();
-    private final Path folder;
+    private final Path directory;
 
-    private TestLan(Path folder) {
-        this.folder = folder;
+    private TestLan(Path directory) {
+        this.directory = directory;
     }
 
     /** Skips the calling test where that can't be, or fails it with {@code -Dmure.docker=required}. */
@@ -52,7 +52,7 @@ final class TestLan {
     private static Optional<String> obstacle() {
         return System.getProperty("user.name").equals("root")
                 ? PROGRAMS.stream()
-                        .filter(program -> !MachineCommands.ofThisMachine().has(program))
+                        .filter(program -> !HostCommandRunner.ofThisMachine().has(program))
                         .findFirst()
                         .map(missing -> missing + " is not installed")
                 : Optional.of("not root");
@@ -74,7 +74,7 @@ final class TestLan {
             // So the engine drops what it does not know; and the newest ones leave bridges unfiltered.
             String _ = TestHost.run(List.of("ip", "netns", "exec", host, "sh", "-c", "cd /proc/sys/net;"
                     + " echo 0 > ipv4/ip_forward; echo 0 > bridge/bridge-nf-call-iptables"));
-            hosts.add(TestHost.start(prefix, number, folder));
+            hosts.add(TestHost.start(prefix, number, directory));
         }
         Path image = image();
         for (TestHost host : hosts) {
@@ -95,7 +95,7 @@ final class TestLan {
     }
 
     private Path image() throws IOException, InterruptedException {
-        Path root = Files.createDirectories(folder.resolve("image"));
+        Path root = Files.createDirectories(directory.resolve("image"));
         Files.createDirectories(root.resolve("www/cgi-bin"));
         Path bin = Files.createDirectories(root.resolve("bin"));
         String busybox = TestHost.run(List.of("sh", "-c", "command -v busybox")).strip();
@@ -110,7 +110,7 @@ final class TestLan {
         for (String program : List.of("sh", "httpd", "nc", "chmod", "mkdir", "cat", "wc", "dd", "tail")) {
             Files.createSymbolicLink(bin.resolve(program), Path.of("busybox"));
         }
-        Path archive = folder.resolve("image.tar");
+        Path archive = directory.resolve("image.tar");
         String _ = TestHost.run(List.of("tar", "-C", root.toString(), "-cf", archive.toString(), "."));
         return archive;
     }
@@ -160,6 +160,6 @@ final class TestLan {
         for (String namespace : namespaces) {
             ip("netns", "del", namespace);
         }
-        String _ = TestHost.run(List.of("rm", "-rf", "--one-file-system", folder.toString()));
+        String _ = TestHost.run(List.of("rm", "-rf", "--one-file-system", directory.toString()));
     }
 }

@@ -53,7 +53,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
 
     @Test
     void aContainerIsCreatedRunsAndEnds() throws Exception {
-        HeldContainer prepared = prepare("exit 0");
+        ExistingContainer prepared = prepare("exit 0");
         assertThat(prepared.state()).isEqualTo(new ContainerState.Created());
         assertThat(state(prepared)).isEqualTo(new ContainerState.Created());
 
@@ -65,7 +65,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
 
     @Test
     void theExitCodeIsKept() throws Exception {
-        HeldContainer prepared = prepare("exit 3");
+        ExistingContainer prepared = prepare("exit 3");
         runtime.start(prepared.container());
         assertThat(runtime.await(prepared.container())).isEqualTo(new ContainerState.Exited(3, ""));
     }
@@ -74,7 +74,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     void aRunningContainerHasAProcess() throws Exception {
         ContainerRef container = start(UNTIL_TOLD);
         assertThat(runtime.find(scope, container.taskId())).get()
-                .extracting(HeldContainer::state)
+                .extracting(ExistingContainer::state)
                 .isInstanceOfSatisfying(ContainerState.Running.class,
                         running -> assertThat(running.pid()).isPositive());
     }
@@ -82,7 +82,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     @Test
     void whatIsPreparedTwiceIsOneContainer() throws Exception {
         ContainerRequest request = request("exit 0", ContainerSpec.newBuilder());
-        HeldContainer first = runtime.prepare(scope, request);
+        ExistingContainer first = runtime.prepare(scope, request);
         assertThat(runtime.prepare(scope, request)).isEqualTo(first);
         assertThat(runtime.inventory(scope)).containsExactly(first);
     }
@@ -177,7 +177,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void environmentArgumentsAndFolderReachTheCommand() throws Exception {
+    void environmentArgumentsAndDirectoryReachTheCommand() throws Exception {
         ContainerSpec spec = ContainerSpec.newBuilder()
                 .setImage(image())
                 .addAllCommand(List.of("/bin/sh", "-c", "echo \"$GREETING $0 $1\"; pwd"))
@@ -215,22 +215,22 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     @Test
     void aMissingImageIsTheImagesFault() {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage(missingImage()).build();
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
                 .withMessageStartingWith("No such image: " + missingImage())
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.IMAGE);
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.IMAGE);
     }
 
     @Test
     void aMissingCommandIsTheApplicationsFault() throws Exception {
         for (String command : List.of("/not/there", "not-there")) {
             ContainerSpec spec = ContainerSpec.newBuilder().setImage(image()).addCommand(command).build();
-            HeldContainer prepared = runtime.prepare(scope, request(spec));
-            assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.start(prepared.container()))
+            ExistingContainer prepared = runtime.prepare(scope, request(spec));
+            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.start(prepared.container()))
                     .withMessageStartingWith("starting container failed: ")
                     .withMessageContaining(command)
-                    .extracting(RuntimeFailure::kind)
-                    .isEqualTo(RuntimeFailure.Kind.APPLICATION);
+                    .extracting(ContainerRuntimeException::kind)
+                    .isEqualTo(ContainerRuntimeException.Kind.APPLICATION);
         }
     }
 
@@ -261,7 +261,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         await().atMost(SOON).untilAsserted(() -> {
             runtime = opened(scope);
             assertThat(runtime.inventory(scope))
-                    .containsExactly(new HeldContainer(container, new ContainerState.Exited(5, "")));
+                    .containsExactly(new ExistingContainer(container, new ContainerState.Exited(5, "")));
         });
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(5, ""));
     }
@@ -299,7 +299,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
 
     @Test
     void whatWasNeverStartedCanBeStopped() throws Exception {
-        HeldContainer prepared = prepare("exit 0");
+        ExistingContainer prepared = prepare("exit 0");
         runtime.stop(prepared.container(), LONG_GRACE);
         assertThat(state(prepared)).isEqualTo(new ContainerState.Created());
     }
@@ -316,16 +316,16 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     @Test
     void aTaskIsHealthyWhenItsCheckSucceeds() throws Exception {
         ContainerRef container = startChecked("exit 0", UNTIL_TOLD);
-        assertThat(healthUntil(container, health -> !(health instanceof Health.Starting)))
-                .isEqualTo(new Health.Healthy());
-        assertThat(healthOf(container)).isEqualTo(new Health.Healthy());
+        assertThat(healthUntil(container, health -> !(health instanceof ContainerHealth.Starting)))
+                .isEqualTo(new ContainerHealth.Healthy());
+        assertThat(healthOf(container)).isEqualTo(new ContainerHealth.Healthy());
     }
 
     @Test
     void checksThatFailMakeItUnhealthyAndThatIsKept() throws Exception {
         ContainerRef container = startChecked("echo no; echo answer; exit 1", UNTIL_TOLD);
-        Health unhealthy = new Health.Unhealthy("no answer");
-        assertThat(runtime.awaitHealth(container, new Health.Starting())).contains(unhealthy);
+        ContainerHealth unhealthy = new ContainerHealth.Unhealthy("no answer");
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(unhealthy);
 
         runtime.stop(container, LONG_GRACE);
 
@@ -343,21 +343,21 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         ContainerRef container = startWithImagesCheck(
                 "echo ok >>$F; sleep 2; echo bad >>$F; sleep 3; echo ok >>$F; " + UNTIL_TOLD,
                 HealthConfig.newBuilder());
-        assertThat(healthUntil(container, health -> health instanceof Health.Healthy)).isNotNull();
-        assertThat(runtime.awaitHealth(container, new Health.Healthy())).contains(new Health.Unhealthy("not ok: bad"));
-        assertThat(runtime.awaitHealth(container, new Health.Unhealthy("not ok: bad"))).contains(new Health.Healthy());
+        assertThat(healthUntil(container, health -> health instanceof ContainerHealth.Healthy)).isNotNull();
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Healthy())).contains(new ContainerHealth.Unhealthy("not ok: bad"));
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Unhealthy("not ok: bad"))).contains(new ContainerHealth.Healthy());
     }
 
     @Test
     void theSpecMaySwitchTheImagesCheckOff() throws Exception {
         ContainerRef container = startWithImagesCheck(UNTIL_TOLD, HealthConfig.newBuilder().addTest("NONE"));
-        assertThat(healthOf(container)).isEqualTo(new Health.None());
+        assertThat(healthOf(container)).isEqualTo(new ContainerHealth.None());
     }
 
     @Test
     void theSpecMayChangeTheTimesOfTheImagesCheck() throws Exception {
         ContainerRef container = startWithImagesCheck(UNTIL_TOLD, HealthConfig.newBuilder().setRetries(1));
-        assertThat(runtime.awaitHealth(container, new Health.Starting())).get().isInstanceOf(Health.Unhealthy.class);
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).get().isInstanceOf(ContainerHealth.Unhealthy.class);
     }
 
     @Test
@@ -365,37 +365,37 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         ContainerRef container = startChecked("read n <$F; n=$((n+1)); echo $n >$F; [ $n -gt 3 ]",
                 "echo 0 >$F; " + UNTIL_TOLD,
                 check -> check.setRetries(1).setStartPeriod(seconds(60)).setStartInterval(check.getInterval()));
-        assertThat(runtime.awaitHealth(container, new Health.Starting())).contains(new Health.Healthy());
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(new ContainerHealth.Healthy());
     }
 
     @Test
     void aCheckThatHangsHasFailed() throws Exception {
         ContainerRef container = startChecked("sleep 1000", UNTIL_TOLD,
                 check -> check.setRetries(1).setTimeout(millis(300)));
-        assertThat(runtime.awaitHealth(container, new Health.Starting())).get()
-                .isInstanceOfSatisfying(Health.Unhealthy.class,
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).get()
+                .isInstanceOfSatisfying(ContainerHealth.Unhealthy.class,
                         unhealthy -> assertThat(unhealthy.output()).startsWith("Health check exceeded timeout"));
     }
 
     @Test
     void aRestartedAgentFindsTheHealthAgain() throws Exception {
         ContainerRef container = startChecked("exit 0", UNTIL_TOLD);
-        healthUntil(container, health -> health instanceof Health.Healthy);
+        healthUntil(container, health -> health instanceof ContainerHealth.Healthy);
         runtime.close();
 
         runtime = opened(scope);
 
-        assertThat(healthOf(container)).isInstanceOfAny(Health.Starting.class, Health.Healthy.class);
-        assertThat(healthUntil(container, health -> !(health instanceof Health.Starting)))
-                .isEqualTo(new Health.Healthy());
+        assertThat(healthOf(container)).isInstanceOfAny(ContainerHealth.Starting.class, ContainerHealth.Healthy.class);
+        assertThat(healthUntil(container, health -> !(health instanceof ContainerHealth.Starting)))
+                .isEqualTo(new ContainerHealth.Healthy());
     }
 
     @Test
     void waitingForHealthEndsWithTheContainer() throws Exception {
         ContainerRef container = startChecked("exit 0", UNTIL_TOLD);
-        healthUntil(container, health -> health instanceof Health.Healthy);
+        healthUntil(container, health -> health instanceof ContainerHealth.Healthy);
         runtime.stop(container, LONG_GRACE);
-        assertThat(runtime.awaitHealth(container, new Health.Healthy())).isEmpty();
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Healthy())).isEmpty();
     }
 
     @Test
@@ -406,7 +406,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
             Future<Boolean> interrupted = threads.submit(() -> {
                 thread.complete(Thread.currentThread());
                 try {
-                    runtime.awaitHealth(container, new Health.Starting());
+                    runtime.awaitHealth(container, new ContainerHealth.Starting());
                     return false;
                 } catch (InterruptedException e) {
                     return true;
@@ -459,12 +459,12 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         return container;
     }
 
-    private Health healthOf(ContainerRef container) throws Exception {
+    private ContainerHealth healthOf(ContainerRef container) throws Exception {
         return runtime.find(scope, container.taskId()).orElseThrow().health();
     }
 
-    private Health healthUntil(ContainerRef container, Predicate<Health> wanted) throws Exception {
-        Health health = healthOf(container);
+    private ContainerHealth healthUntil(ContainerRef container, Predicate<ContainerHealth> wanted) throws Exception {
+        ContainerHealth health = healthOf(container);
         while (!wanted.test(health)) {
             health = runtime.awaitHealth(container, health).orElseThrow();
         }
@@ -482,7 +482,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     /** Runs on until it is asked to end. */
     protected static final String UNTIL_TOLD = "trap 'exit 0' TERM; while :; do sleep 0.1; done";
 
-    private ContainerState state(HeldContainer held) throws Exception {
+    private ContainerState state(ExistingContainer held) throws Exception {
         return stateOf(held.container());
     }
 }

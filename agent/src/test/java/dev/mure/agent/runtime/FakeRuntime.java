@@ -26,10 +26,10 @@ public final class FakeRuntime implements ContainerRuntime {
     private final Map<String, Fake> containers = new HashMap<>();
     private final List<String> calls = new ArrayList<>();
     private final Map<String, CompletableFuture<Void>> gates = new HashMap<>();
-    private final Map<String, RuntimeFailure> failures = new HashMap<>();
+    private final Map<String, ContainerRuntimeException> failures = new HashMap<>();
 
     private final Map<String, List<String>> outputs = new HashMap<>();
-    private final Map<String, Health> healths = new HashMap<>();
+    private final Map<String, ContainerHealth> healths = new HashMap<>();
     private final Map<String, List<PortConfig>> ports = new HashMap<>();
     private final List<ContainerRequest> requests = new ArrayList<>();
     private final Map<String, String> digests = new HashMap<>();
@@ -40,7 +40,7 @@ public final class FakeRuntime implements ContainerRuntime {
     private static final class Fake {
         final NodeScope scope;
         ContainerState state = new ContainerState.Created();
-        Health health = new Health.None();
+        ContainerHealth health = new ContainerHealth.None();
         CompletableFuture<ContainerState> end = new CompletableFuture<>();
 
         Fake(NodeScope scope) {
@@ -70,7 +70,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     /** Makes such calls fail from now on. */
-    public synchronized void fail(String call, RuntimeFailure failure) {
+    public synchronized void fail(String call, ContainerRuntimeException failure) {
         failures.put(call, failure);
     }
 
@@ -98,7 +98,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     /** The health of the task's container, from its start on. */
-    public synchronized void health(String taskId, Health health) {
+    public synchronized void health(String taskId, ContainerHealth health) {
         healths.put(taskId, health);
         Fake fake = containers.get(taskId);
         if (fake != null) {
@@ -159,9 +159,9 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public synchronized List<HeldContainer> inventory(NodeScope scope) throws RuntimeFailure {
+    public synchronized List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException {
         failIfTold("inventory");
-        List<HeldContainer> held = new ArrayList<>();
+        List<ExistingContainer> held = new ArrayList<>();
         containers.forEach((taskId, fake) -> {
             if (fake.scope.equals(scope)) {
                 held.add(held(taskId, fake));
@@ -184,7 +184,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void clear(NeighbourContainer container) throws RuntimeFailure, InterruptedException {
+    public void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
         enter("clear " + container.container().taskId());
         remove(container.container());
     }
@@ -195,7 +195,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public synchronized Optional<HeldContainer> find(NodeScope scope, String taskId) throws RuntimeFailure {
+    public synchronized Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException {
         failIfTold("find " + taskId);
         return Optional.ofNullable(containers.get(taskId)).filter(fake -> fake.scope.equals(scope))
                 .map(fake -> held(taskId, fake));
@@ -207,8 +207,8 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public HeldContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
-            throws RuntimeFailure, InterruptedException {
+    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+            throws ContainerRuntimeException, InterruptedException {
         String trouble = registryTrouble();
         if (!trouble.isEmpty()) {
             registryTrouble.accept(trouble);
@@ -221,15 +221,15 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Readings measure(List<ContainerRef> running, Duration limit) {
-        return new Readings(Map.of(), "these containers use nothing");
+    public UsageSample measure(List<ContainerRef> running, Duration limit) {
+        return new UsageSample(Map.of(), "these containers use nothing");
     }
 
     @Override
     public synchronized Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
-            throws RuntimeFailure {
+            throws ContainerRuntimeException {
         calls.add("look up " + image);
-        RuntimeFailure failure = failures.get("look up " + image);
+        ContainerRuntimeException failure = failures.get("look up " + image);
         if (failure != null) {
             throw failure;
         }
@@ -237,8 +237,8 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public HeldContainer start(ContainerRef container, List<TaskFile> files, Attachments attachments)
-            throws RuntimeFailure, InterruptedException {
+    public ExistingContainer start(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments)
+            throws ContainerRuntimeException, InterruptedException {
         enter("start " + container.taskId());
         synchronized (this) {
             Fake fake = existing(container);
@@ -249,7 +249,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public ContainerState await(ContainerRef container) throws RuntimeFailure, InterruptedException {
+    public ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         CompletableFuture<ContainerState> end;
         synchronized (this) {
             failIfTold("await " + container.taskId());
@@ -263,8 +263,8 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public synchronized Optional<Health> awaitHealth(ContainerRef container, Health seen)
-            throws RuntimeFailure, InterruptedException {
+    public synchronized Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen)
+            throws ContainerRuntimeException, InterruptedException {
         while (true) {
             Fake fake = existing(container);
             if (!(fake.state instanceof ContainerState.Running)) {
@@ -294,7 +294,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void stop(ContainerRef container, Duration grace) throws RuntimeFailure, InterruptedException {
+    public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
         enter("stop " + container.taskId());
         synchronized (this) {
             become(existing(container), new ContainerState.Exited(0, ""));
@@ -302,7 +302,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void remove(ContainerRef container) throws RuntimeFailure, InterruptedException {
+    public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         enter("remove " + container.taskId());
         synchronized (this) {
             containers.remove(container.taskId());
@@ -311,12 +311,12 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void deleteVolume(String name) throws RuntimeFailure, InterruptedException {
+    public void deleteVolume(String name) throws ContainerRuntimeException, InterruptedException {
         enter("delete volume " + name);
     }
 
     @Override
-    public List<String> logs(ContainerRef container, int lines) throws RuntimeFailure, InterruptedException {
+    public List<String> logs(ContainerRef container, int lines) throws ContainerRuntimeException, InterruptedException {
         CompletableFuture<Void> gate;
         synchronized (this) {
             failIfTold("logs " + container.taskId());
@@ -344,7 +344,7 @@ public final class FakeRuntime implements ContainerRuntime {
         // Nothing to let go of.
     }
 
-    private void enter(String call) throws RuntimeFailure, InterruptedException {
+    private void enter(String call) throws ContainerRuntimeException, InterruptedException {
         CompletableFuture<Void> gate;
         synchronized (this) {
             calls.add(call);
@@ -365,17 +365,17 @@ public final class FakeRuntime implements ContainerRuntime {
         throw new UnsupportedOperationException("nobody looks into tasks of this runtime");
     }
 
-    private void failIfTold(String call) throws RuntimeFailure {
-        RuntimeFailure failure = failures.get(call);
+    private void failIfTold(String call) throws ContainerRuntimeException {
+        ContainerRuntimeException failure = failures.get(call);
         if (failure != null) {
             throw failure;
         }
     }
 
-    private Fake existing(ContainerRef container) throws RuntimeFailure {
+    private Fake existing(ContainerRef container) throws ContainerRuntimeException {
         Fake fake = containers.get(container.taskId());
         if (fake == null) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.NO_SUCH_CONTAINER, "No such container: " + container.taskId());
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER, "No such container: " + container.taskId());
         }
         return fake;
     }
@@ -388,8 +388,8 @@ public final class FakeRuntime implements ContainerRuntime {
         }
     }
 
-    private HeldContainer held(String taskId, Fake fake) {
-        return new HeldContainer(new ContainerRef(taskId, "container-" + taskId), fake.state, fake.health,
+    private ExistingContainer held(String taskId, Fake fake) {
+        return new ExistingContainer(new ContainerRef(taskId, "container-" + taskId), fake.state, fake.health,
                 Optional.of("sha256:" + taskId),
                 fake.state instanceof ContainerState.Running ? ports.getOrDefault(taskId, List.of()) : List.of());
     }

@@ -37,13 +37,13 @@ public abstract class RuntimeTests {
 
     @AfterEach
     void removeAll() throws Exception {
-        for (HeldContainer held : runtime.inventory(scope)) {
+        for (ExistingContainer held : runtime.inventory(scope)) {
             runtime.remove(held.container());
         }
         opened.forEach(ContainerRuntime::close);
     }
 
-    protected HeldContainer prepare(String script) throws Exception {
+    protected ExistingContainer prepare(String script) throws Exception {
         return runtime.prepare(scope, request(script, ContainerSpec.newBuilder()));
     }
 
@@ -68,8 +68,8 @@ public abstract class RuntimeTests {
     }
 
     protected ContainerState stateOf(ContainerRef container) throws Exception {
-        Optional<HeldContainer> held = runtime.find(scope, container.taskId());
-        return held.map(HeldContainer::state).orElseGet(ContainerState.Absent::new);
+        Optional<ExistingContainer> held = runtime.find(scope, container.taskId());
+        return held.map(ExistingContainer::state).orElseGet(ContainerState.Absent::new);
     }
 
     protected ContainerRuntime opened(NodeScope node) throws Exception {

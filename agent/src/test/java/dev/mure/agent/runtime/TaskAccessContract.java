@@ -51,10 +51,10 @@ public abstract class TaskAccessContract extends RuntimeTests {
                 + " echo ready; sleep 1000; echo ${#x}) & (while :; do :; done) & wait");
         awaitOutput(idle, "ready");
         awaitOutput(busy, "ready");
-        Readings.Reading first = Objects.requireNonNull(runtime.measure(List.of(busy), SOON).found().get(busy));
+        UsageSample.Reading first = Objects.requireNonNull(runtime.measure(List.of(busy), SOON).found().get(busy));
 
         await().atMost(SOON).untilAsserted(() -> {
-            Readings now = runtime.measure(List.of(idle, busy), SOON);
+            UsageSample now = runtime.measure(List.of(idle, busy), SOON);
             assertThat(now.trouble()).isEmpty();
             assertThat(now.found()).hasEntrySatisfying(busy, reading -> {
                 assertThat(reading.memoryBytes()).isBetween(16L << 20, 256L << 20);
@@ -71,7 +71,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         runtime.remove(removed);
 
         assertThat(runtime.measure(List.of(prepare("exit 0").container(), ended("exit 0"), removed), SOON))
-                .isEqualTo(new Readings(Map.of(), ""));
+                .isEqualTo(new UsageSample(Map.of(), ""));
     }
 
     @Test
@@ -251,7 +251,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
     @Test
     void anEndedTaskTakesNoCommand() throws Exception {
         ContainerRef container = ended("exit 0");
-        assertThatExceptionOfType(RuntimeFailure.class)
+        assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.access().run(container, command(false, "echo")))
                 .withMessageContaining("not running");
     }

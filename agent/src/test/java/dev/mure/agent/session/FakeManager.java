@@ -1,6 +1,6 @@
 package dev.mure.agent.session;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
@@ -94,9 +94,9 @@ public final class FakeManager implements AutoCloseable {
 
     /** At that time. */
     public void letIn(Path dataDir, Instant then) throws IOException {
-        DataFolder folder = DataFolder.open(dataDir);
-        new CredentialFile(folder).write(Credentials.ofFirst(authority,
-                new NodeIdentity(folder.nodeId(RANDOM), NodeRole.WORKER, clusterId), RANDOM, then));
+        DataDirectory directory = DataDirectory.open(dataDir);
+        new CredentialFile(directory).write(Credentials.ofFirst(authority,
+                new NodeIdentity(directory.nodeId(RANDOM), NodeRole.WORKER, clusterId), RANDOM, then));
     }
 
     /** HOST:PORT. */

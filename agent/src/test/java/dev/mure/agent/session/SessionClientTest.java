@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.images.ImageCleanup;
-import dev.mure.agent.routes.RouteBook;
+import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.session.FakeManager.FakeSession;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.streams.TaskStreams;
-import dev.mure.agent.task.HeldTasks;
+import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.task.SupervisionSettings;
-import dev.mure.agent.task.Urgency;
+import dev.mure.agent.task.ReportPriority;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.Assignment;
@@ -57,7 +57,7 @@ class SessionClientTest {
                     LONG, LONG, Duration.ZERO);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final FakeRuntime runtime = new FakeRuntime();
     private final List<AutoCloseable> opened = new ArrayList<>();
@@ -106,7 +106,7 @@ class SessionClientTest {
     @Test
     void answersWhatManagersAsk() throws Exception {
         runtime.digest("web:1", "sha256:a");
-        runtime.fail("look up web:2", new RuntimeFailure(RuntimeFailure.Kind.IMAGE, "No such image: web:2"));
+        runtime.fail("look up web:2", new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: web:2"));
         agent(one);
         FakeSession session = manager.session();
         assertThat(session.ask(lookUp(7, "web:1"))).isEqualTo(AgentAnswer.newBuilder()
@@ -175,13 +175,13 @@ class SessionClientTest {
     void statusesAreReportedOneReportAtATime() throws Exception {
         agent(one);
         FakeSession session = manager.session();
-        outbox().report("a", status(TaskState.TASK_STATE_READY), Urgency.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_READY), ReportPriority.AT_ONCE);
         StatusReport first = session.report();
         assertThat(states(first)).containsExactly(TaskState.TASK_STATE_READY);
 
-        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), Urgency.AT_ONCE);
-        outbox().report("a", status(TaskState.TASK_STATE_FAILED), Urgency.AT_ONCE);
-        outbox().report("b", status(TaskState.TASK_STATE_RUNNING), Urgency.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_FAILED), ReportPriority.AT_ONCE);
+        outbox().report("b", status(TaskState.TASK_STATE_RUNNING), ReportPriority.AT_ONCE);
         assertThat(session.sawHeartbeat()).isTrue();
         assertThat(session.hasReport()).isFalse();
         session.acknowledge(first);
@@ -197,8 +197,8 @@ class SessionClientTest {
         agent(one);
         FakeSession first = manager.session();
         first.tellManagers(List.of(one, two));
-        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), Urgency.AT_ONCE);
-        outbox().report("b", status(TaskState.TASK_STATE_COMPLETE), Urgency.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.AT_ONCE);
+        outbox().report("b", status(TaskState.TASK_STATE_COMPLETE), ReportPriority.AT_ONCE);
         StatusReport unacknowledged = first.report();
         assertThat(unacknowledged.getObservationsCount()).isPositive();
         manager.close();
@@ -278,7 +278,7 @@ class SessionClientTest {
         agent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, LONG, LONG, Duration.ofMillis(50),
                 Duration.ZERO), one);
         FakeSession first = manager.session();
-        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), Urgency.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.AT_ONCE);
         first.report();
         StatusReport again = manager.session().report();
         assertThat(states(again)).containsExactly(TaskState.TASK_STATE_RUNNING);
@@ -302,7 +302,7 @@ class SessionClientTest {
         Agent agent = agent(one);
         manager.session();
         agent.close();
-        runtime.fail("inventory", new RuntimeFailure(RuntimeFailure.Kind.UNREACHABLE, "no engine"));
+        runtime.fail("inventory", new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no engine"));
         int attempts = manager.attempts();
         agent(one);
         runtime.heal("inventory");
@@ -334,19 +334,19 @@ class SessionClientTest {
         private final Thread thread;
         private final ClusterFile file;
         private final StatusOutbox outbox;
-        private final HeldTasks table;
+        private final TaskRegistry table;
 
         Agent(SessionSettings settings, java.util.function.Function<String, io.grpc.ManagedChannel> dial,
                 String... join)
                 throws Exception {
-            file = ClusterFile.open(folder);
+            file = ClusterFile.open(directory);
             outbox = new StatusOutbox(settings.linger());
-            table = new HeldTasks("node", runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
+            table = new TaskRegistry("node", runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
             SessionClient client = new SessionClient("node", "worker",
                     () -> description, List.of(join), file, table, outbox,
-                    new NodeAnswers(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dial),
+                    new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dial),
                             table),
-                    cleanup, new RouteBook(taken -> routes.apply(taken)), dial,
+                    cleanup, new RouteAssembler(taken -> routes.apply(taken)), dial,
                     settings,
                     new Random(1), _ -> {}, () -> "", Optional::empty);
             thread = Thread.ofVirtual().name("agent").start(() -> {

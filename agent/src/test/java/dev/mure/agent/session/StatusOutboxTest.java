@@ -2,7 +2,7 @@ package dev.mure.agent.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.agent.task.Urgency;
+import dev.mure.agent.task.ReportPriority;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.TaskState;
@@ -97,7 +97,7 @@ class StatusOutboxTest {
     @Test
     void lingeringEnds() throws Exception {
         StatusOutbox soon = new StatusOutbox(Duration.ofMillis(1));
-        soon.report("a", TaskStatus.newBuilder().setState(TaskState.TASK_STATE_PREPARING).build(), Urgency.LINGERS);
+        soon.report("a", TaskStatus.newBuilder().setState(TaskState.TASK_STATE_PREPARING).build(), ReportPriority.LINGERS);
         assertThat(text(soon.await(LONG))).isEqualTo("1: a PREPARING");
     }
 
@@ -112,11 +112,11 @@ class StatusOutboxTest {
     }
 
     private void report(String taskId, TaskState state) {
-        outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), Urgency.AT_ONCE);
+        outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), ReportPriority.AT_ONCE);
     }
 
     private void lingering(String taskId, TaskState state) {
-        outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), Urgency.LINGERS);
+        outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), ReportPriority.LINGERS);
     }
 
     private static String text(Optional<StatusReport> report) {

@@ -16,14 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterFileFuzzTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void damagedFiles() {
         byte[] good = "cluster=c1\nepoch=3\nindex=17\nmanagers=a:1,b:2\n".getBytes(StandardCharsets.UTF_8);
         Fuzz.refusing(IOException.class).bytes(List.of(good), Fuzz.runs() / 4, bytes -> {
-            Files.write(folder.resolve("cluster"), bytes);
-            ClusterFile.open(folder).close();
+            Files.write(directory.resolve("cluster"), bytes);
+            ClusterFile.open(directory).close();
         });
     }
 }

@@ -15,18 +15,18 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterFileTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void theClusterIsRemembered() throws Exception {
-        try (ClusterFile file = ClusterFile.open(folder)) {
+        try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record()).isEqualTo(ClusterRecord.NONE);
             file.update(record -> record.joined("c").served(2, 30).withManagers(List.of("a:1", "b:2")));
             file.flush();
-            assertThat(folder.resolve("cluster"))
+            assertThat(directory.resolve("cluster"))
                     .hasContent("cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\nsettled=\n");
         }
-        try (ClusterFile file = ClusterFile.open(folder)) {
+        try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record()).isEqualTo(new ClusterRecord("c", 2, 30, List.of("a:1", "b:2"), Optional.of("")));
         }
     }
@@ -34,8 +34,8 @@ class ClusterFileTest {
     /** Else the upgrade of an agent would look like the arrival of a node. */
     @Test
     void theFileOfAnAgentThatDidNotAskWhatOthersLeftIsOfASettledNode() throws Exception {
-        Files.writeString(folder.resolve("cluster"), "cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\n");
-        try (ClusterFile file = ClusterFile.open(folder)) {
+        Files.writeString(directory.resolve("cluster"), "cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\n");
+        try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record().isSettled("n1")).isTrue();
             assertThat(file.record().settled("n1").isSettled("n2")).isFalse();
             assertThat(ClusterRecord.NONE.isSettled("n1")).isFalse();
@@ -44,16 +44,16 @@ class ClusterFileTest {
 
     @Test
     void changesReachTheDiskByThemselves() throws Exception {
-        try (ClusterFile file = ClusterFile.open(folder)) {
+        try (ClusterFile file = ClusterFile.open(directory)) {
             file.update(record -> record.served(1, 7));
             await().atMost(Duration.ofSeconds(10)).untilAsserted(
-                    () -> assertThat(folder.resolve("cluster")).content().contains("index=7"));
+                    () -> assertThat(directory.resolve("cluster")).content().contains("index=7"));
         }
     }
 
     @Test
     void aDamagedClusterFileIsNamed() throws Exception {
-        Files.writeString(folder.resolve("cluster"), "epoch=x\n");
-        assertThatIOException().isThrownBy(() -> ClusterFile.open(folder)).withMessageContaining("cluster is damaged");
+        Files.writeString(directory.resolve("cluster"), "epoch=x\n");
+        assertThatIOException().isThrownBy(() -> ClusterFile.open(directory)).withMessageContaining("cluster is damaged");
     }
 }

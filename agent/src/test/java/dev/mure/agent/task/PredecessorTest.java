@@ -51,11 +51,11 @@ class PredecessorTest extends SupervisedTasks {
         awaitState("new", TaskState.TASK_STATE_RUNNING);
         order("new", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("new", TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(urgencies).containsEntry("old TASK_STATE_SHUTDOWN", Urgency.LINGERS)
-                .containsEntry("new TASK_STATE_STARTING", Urgency.LINGERS)
-                .containsEntry("new TASK_STATE_READY", Urgency.AT_ONCE)
-                .containsEntry("new TASK_STATE_RUNNING", Urgency.AT_ONCE)
-                .containsEntry("new TASK_STATE_SHUTDOWN", Urgency.AT_ONCE);
+        assertThat(urgencies).containsEntry("old TASK_STATE_SHUTDOWN", ReportPriority.LINGERS)
+                .containsEntry("new TASK_STATE_STARTING", ReportPriority.LINGERS)
+                .containsEntry("new TASK_STATE_READY", ReportPriority.AT_ONCE)
+                .containsEntry("new TASK_STATE_RUNNING", ReportPriority.AT_ONCE)
+                .containsEntry("new TASK_STATE_SHUTDOWN", ReportPriority.AT_ONCE);
     }
 
     @Test

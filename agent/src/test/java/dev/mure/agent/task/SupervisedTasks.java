@@ -2,7 +2,7 @@ package dev.mure.agent.task;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
@@ -38,11 +38,11 @@ abstract class SupervisedTasks {
 
     final FakeRuntime runtime = new FakeRuntime();
     final Map<String, List<TaskStatus>> reports = new ConcurrentHashMap<>();
-    final Map<String, Urgency> urgencies = new ConcurrentHashMap<>();
+    final Map<String, ReportPriority> urgencies = new ConcurrentHashMap<>();
     final List<String> volumes = new CopyOnWriteArrayList<>();
     /** What happens when the engine lacks a network. */
     volatile Runnable onMissingNetwork = () -> {};
-    HeldTasks table;
+    TaskRegistry table;
 
     @BeforeEach
     void openTable() {
@@ -54,19 +54,19 @@ abstract class SupervisedTasks {
         table.close();
     }
 
-    HeldTasks newTable() {
+    TaskRegistry newTable() {
         return newTable(SETTINGS);
     }
 
-    HeldTasks newTable(SupervisionSettings settings) {
+    TaskRegistry newTable(SupervisionSettings settings) {
         return newTable(settings, true, () -> {});
     }
 
-    HeldTasks newTable(SupervisionSettings settings, boolean settled, Runnable onSettled) {
-        return new HeldTasks("node", runtime, new NetworkAccess() {
+    TaskRegistry newTable(SupervisionSettings settings, boolean settled, Runnable onSettled) {
+        return new TaskRegistry("node", runtime, new NetworkAccess() {
             @Override
-            public Attachments attach(Assignment task) {
-                return Attachments.NONE;
+            public NetworkAttachments attach(Assignment task) {
+                return NetworkAttachments.NONE;
             }
 
             @Override
@@ -75,7 +75,7 @@ abstract class SupervisedTasks {
             }
         }, new StatusSink() {
             @Override
-            public void report(String taskId, TaskStatus status, Urgency urgency) {
+            public void report(String taskId, TaskStatus status, ReportPriority urgency) {
                 urgencies.put(taskId + " " + status.getState(), urgency);
                 reports.compute(taskId, (_, known) -> {
                     List<TaskStatus> all = known == null ? new ArrayList<>() : new ArrayList<>(known);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.agent.traffic.datagrams.Datagram;
-import dev.mure.agent.traffic.datagrams.FrameDecoder;
-import dev.mure.agent.traffic.datagrams.FrameEncoder;
+import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
+import dev.mure.agent.traffic.datagrams.TunnelFrameEncoder;
 import dev.mure.v1.PassageAnswer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What agents say to each other on a connection for datagrams. */
 class DatagramFramesTest {
 
-    private final EmbeddedChannel writer = new EmbeddedChannel(new FrameEncoder());
-    private final FrameDecoder decoder = new FrameDecoder(PassageAnswer.parser());
+    private final EmbeddedChannel writer = new EmbeddedChannel(new TunnelFrameEncoder());
+    private final TunnelFrameDecoder decoder = new TunnelFrameDecoder(PassageAnswer.parser());
     private final EmbeddedChannel reader = new EmbeddedChannel(decoder);
 
     @BeforeEach

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.traffic.TestNodes.TestNode;
-import dev.mure.agent.traffic.ports.OwnAddresses;
+import dev.mure.agent.traffic.ports.LocalAddresses;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Route;
@@ -58,12 +58,12 @@ class DatagramTrafficTest {
         }
     }
 
-    private DatagramServer server(String name) throws IOException {
-        return opened(new DatagramServer(name));
+    private UdpTestServer server(String name) throws IOException {
+        return opened(new UdpTestServer(name));
     }
 
-    private DatagramClient caller() throws IOException {
-        return opened(new DatagramClient(LOCAL, port.getPublishedPort()));
+    private UdpTestClient caller() throws IOException {
+        return opened(new UdpTestClient(LOCAL, port.getPublishedPort()));
     }
 
     private <T extends AutoCloseable> T opened(T resource) {
@@ -78,7 +78,7 @@ class DatagramTrafficTest {
 
     private void awaitOpen() {
         await().atMost(TestNodes.SOON).ignoreExceptions().until(() -> {
-            try (DatagramClient client = new DatagramClient(LOCAL, port.getPublishedPort())) {
+            try (UdpTestClient client = new UdpTestClient(LOCAL, port.getPublishedPort())) {
                 return client.ask("open?", SHORT_MILLIS).isPresent();
             }
         });
@@ -86,13 +86,13 @@ class DatagramTrafficTest {
 
     @Test
     void aClientStaysWithItsTask() throws Exception {
-        DatagramServer a = server("a");
-        DatagramServer b = server("b");
+        UdpTestServer a = server("a");
+        UdpTestServer b = server("b");
         open(route(port, here.runs("a", a.address()), there.runs("b", b.address())));
         int before = b.clients();
         Set<String> answers = new HashSet<>();
         for (int i = 0; i < 6; i++) {
-            DatagramClient client = caller();
+            UdpTestClient client = caller();
             String first = client.ask("", MILLIS).orElseThrow();
             for (int j = 0; j < 5; j++) {
                 assertThat(client.ask("", MILLIS)).as("an empty one").contains(first);
@@ -118,8 +118,8 @@ class DatagramTrafficTest {
     void answersComeFromTheAddressThatWasAsked() throws Exception {
         port = port.toBuilder().clearOnlyAt().build();
         open(route(port, here.runs("a", server("a").address())));
-        for (InetAddress address : OwnAddresses.of("")) {
-            DatagramClient client = opened(new DatagramClient(address, port.getPublishedPort()));
+        for (InetAddress address : LocalAddresses.of("")) {
+            UdpTestClient client = opened(new UdpTestClient(address, port.getPublishedPort()));
             await().atMost(TestNodes.SOON).ignoreExceptions()
                     .until(() -> isGone(address)
                             || client.ask("hello", SHORT_MILLIS).equals(Optional.of("a: hello")));
@@ -135,7 +135,7 @@ class DatagramTrafficTest {
     void whenItsTaskLeavesAClientGetsAnotherOneAtOnce() throws Exception {
         List<RouteTarget> targets = new ArrayList<>(List.of(run(0)));
         open(route(port, targets.toArray(RouteTarget[]::new)));
-        DatagramClient client = caller();
+        UdpTestClient client = caller();
         for (int i = 0; i < 20; i++) {
             assertThat(client.ask("hello", MILLIS)).contains("task" + i + ": hello");
             RouteTarget next = run(i + 1);
@@ -150,7 +150,7 @@ class DatagramTrafficTest {
             for (TestNode node : List.of(here, there)) {
                 here.follow(route(port, node.runs("slow", (InetSocketAddress) slow.getLocalSocketAddress())))
                         .join();
-                DatagramClient client = caller();
+                UdpTestClient client = caller();
                 DatagramPacket question = new DatagramPacket(new byte[100], 100);
                 slow.setSoTimeout(SHORT_MILLIS);
                 await().atMost(TestNodes.SOON).ignoreExceptions().until(() -> {
@@ -170,9 +170,9 @@ class DatagramTrafficTest {
     @Test
     void aTaskThatTakesNoneIsLeft() throws Exception {
         for (TestNode node : List.of(here, there)) {
-            DatagramServer ends = server("ends");
+            UdpTestServer ends = server("ends");
             open(route(port, node.runs("ends", ends.address())));
-            DatagramClient client = caller();
+            UdpTestClient client = caller();
             assertThat(client.ask("hello", MILLIS)).contains("ends: hello");
             here.follow(route(port, node.runs("ends", ends.address()), there.runs("b", server("b").address()))).join();
             assertThat(client.ask("hello", MILLIS)).contains("ends: hello");
@@ -186,7 +186,7 @@ class DatagramTrafficTest {
     void whatIsSaidWhileNoTaskServesWaitsForTheNext() throws Exception {
         open(route(port, here.runs("a", server("a").address())));
         here.follow(route(port).setTasksExpected(true)).join();
-        DatagramClient client = caller();
+        UdpTestClient client = caller();
         assertThat(client.ask("hello", SHORT_MILLIS)).isEmpty();
         here.follow(route(port, there.runs("b", server("b").address()))).join();
         assertThat(client.hear(MILLIS)).contains("b: hello");

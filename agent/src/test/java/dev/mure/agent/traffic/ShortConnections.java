@@ -2,9 +2,9 @@ package dev.mure.agent.traffic;
 
 import static dev.mure.agent.traffic.TestNodes.route;
 
-import dev.mure.agent.network.ReturnPath;
+import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.traffic.TestNodes.TestNode;
-import dev.mure.agent.traffic.connections.OpenFiles;
+import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.v1.IngressPort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,7 +31,7 @@ final class ShortConnections {
     private static final int FIRST_PORT = 10_000;
 
     /** All addresses of this machine are its own. */
-    private static final ReturnPath COME_BACK = new ReturnPath() {
+    private static final TransparentReturnPath COME_BACK = new TransparentReturnPath() {
 
         @Override
         public boolean comeBack() {
@@ -56,7 +56,7 @@ final class ShortConnections {
         try (TestNodes cluster = new TestNodes();
                 ServerSocket server = new ServerSocket(80, EACH, InetAddress.ofLiteral("10.73.0.2"))) {
             Thread.ofVirtual().start(() -> serve(server));
-            TestNode here = cluster.node("here", COME_BACK, OpenFiles.ofThisProcess());
+            TestNode here = cluster.node("here", COME_BACK, FileDescriptorBudget.ofThisProcess());
             TestNode there = cluster.node("there");
             IngressPort port = TestNodes.port();
             int client = FIRST_PORT;

@@ -2,12 +2,12 @@ package dev.mure.agent.traffic;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.network.ReturnPath;
-import dev.mure.agent.routes.RouteBook;
+import dev.mure.agent.network.TransparentReturnPath;
+import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRef;
-import dev.mure.agent.traffic.agents.DoorOptions;
-import dev.mure.agent.traffic.agents.OwnTasks;
-import dev.mure.agent.traffic.connections.OpenFiles;
+import dev.mure.agent.traffic.agents.TunnelOptions;
+import dev.mure.agent.traffic.agents.LocalTaskDialer;
+import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.node.NodeAddress;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.Credentials;
@@ -52,10 +52,10 @@ public final class TestNodes implements AutoCloseable {
     }
 
     public TestNode node(String id) throws InterruptedException {
-        return node(id, ReturnPath.NONE, OpenFiles.ofThisProcess());
+        return node(id, TransparentReturnPath.NONE, FileDescriptorBudget.ofThisProcess());
     }
 
-    public TestNode node(String id, ReturnPath answers, OpenFiles files) throws InterruptedException {
+    public TestNode node(String id, TransparentReturnPath answers, FileDescriptorBudget files) throws InterruptedException {
         TestNode node = new TestNode(id, tls(id), answers, files);
         nodes.add(node);
         return node;
@@ -90,23 +90,23 @@ public final class TestNodes implements AutoCloseable {
     public static final class TestNode {
 
         final String id;
-        public final Traffic traffic;
-        public final RouteBook routes;
+        public final IngressProxy traffic;
+        public final RouteAssembler routes;
         private final Map<String, InetSocketAddress> tasks = new ConcurrentHashMap<>();
         volatile Set<Integer> enginePorts = Set.of();
         /** Done before a task is found. */
         public volatile Runnable search = () -> {};
 
-        private TestNode(String id, NodeTls tls, ReturnPath answers, OpenFiles files) throws InterruptedException {
+        private TestNode(String id, NodeTls tls, TransparentReturnPath answers, FileDescriptorBudget files) throws InterruptedException {
             this.id = id;
-            traffic = new Traffic(id, tls, new OwnTasks(this::container, (task, _, _) -> {
+            traffic = new IngressProxy(id, tls, new LocalTaskDialer(this::container, (task, _, _) -> {
                 search.run();
                 return Optional.ofNullable(tasks.get(task.taskId()));
             }, _ -> enginePorts),
-                    new DoorOptions(Optional.of("127.0.0.1"), Optional.empty(),
+                    new TunnelOptions(Optional.of("127.0.0.1"), Optional.empty(),
                             Optional.of(new NodeAddress("127.0.0.1", 0))),
                     List::of, answers, files);
-            routes = new RouteBook(traffic);
+            routes = new RouteAssembler(traffic);
             traffic.start();
         }
 

@@ -9,6 +9,6 @@ public interface Command {
     /** Its flags and help. Built by hand and not from annotations, whose reading costs more than the rest of the start. */
     CommandSpec spec();
 
-    /** Does it. Failures are {@link dev.mure.cli.process.CommandFailure}s. */
+    /** Does it. Failures are {@link dev.mure.cli.process.CommandException}s. */
     ExitCode run(Invocation invocation);
 }

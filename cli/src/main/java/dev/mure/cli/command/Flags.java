@@ -2,7 +2,7 @@ package dev.mure.cli.command;
 
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.format.PointInTime;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.docker.ByteSize;
 import dev.mure.docker.CpuAmount;
 import dev.mure.docker.InvalidTextException;
@@ -168,8 +168,8 @@ public final class Flags {
     }
 
     /** A flag's value that is none of those which are accepted. */
-    public static WrongUsage invalid(String name, String value, String expected) {
-        return new WrongUsage("invalid value \"" + value + "\" for " + name + ": expected " + expected);
+    public static UsageErrors invalid(String name, String value, String expected) {
+        return new UsageErrors("invalid value \"" + value + "\" for " + name + ": expected " + expected);
     }
 
     /** Reads the value of a flag with a parser that knows nothing of flags. */
@@ -195,7 +195,7 @@ public final class Flags {
     public String onlyArgument(String label) {
         List<String> arguments = someArguments(label);
         if (arguments.size() > 1) {
-            throw new WrongUsage("unexpected argument \"" + arguments.get(1) + "\": there is only one " + label);
+            throw new UsageErrors("unexpected argument \"" + arguments.get(1) + "\": there is only one " + label);
         }
         return arguments.getFirst();
     }
@@ -204,7 +204,7 @@ public final class Flags {
     public List<String> someArguments(String label) {
         List<String> arguments = arguments();
         if (arguments.isEmpty()) {
-            throw new WrongUsage("missing argument: " + label);
+            throw new UsageErrors("missing argument: " + label);
         }
         return arguments;
     }
@@ -213,7 +213,7 @@ public final class Flags {
     public void noArguments() {
         List<String> arguments = arguments();
         if (!arguments.isEmpty()) {
-            throw new WrongUsage("unexpected argument \"" + arguments.getFirst() + "\"");
+            throw new UsageErrors("unexpected argument \"" + arguments.getFirst() + "\"");
         }
     }
 

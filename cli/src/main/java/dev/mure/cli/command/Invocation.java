@@ -4,8 +4,8 @@ import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.Endpoints;
 import dev.mure.cli.context.ClientCredentials;
-import dev.mure.cli.context.Contexts;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.context.ContextStore;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.v1.RequestId;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -17,14 +17,14 @@ public final class Invocation {
     private final Flags flags;
     private final List<String> hosts;
     private final @Nullable String context;
-    private final Environment environment;
+    private final CliEnvironment environment;
     private @Nullable ControlClient client;
 
     /**
      * @param hosts values of {@code --host}
      * @param context value of {@code --context}; null when it was not given
      */
-    public Invocation(Flags flags, List<String> hosts, @Nullable String context, Environment environment) {
+    public Invocation(Flags flags, List<String> hosts, @Nullable String context, CliEnvironment environment) {
         this.flags = flags;
         this.hosts = hosts;
         this.context = context;
@@ -35,7 +35,7 @@ public final class Invocation {
         return flags;
     }
 
-    public Environment environment() {
+    public CliEnvironment environment() {
         return environment;
     }
 
@@ -87,7 +87,7 @@ public final class Invocation {
 
     /** Whether nobody named another manager than the one that runs here. */
     public boolean isAboutThisMachine() {
-        return hosts.isEmpty() && environment.variable("MURE_HOST") == null && context().equals(Contexts.DEFAULT);
+        return hosts.isEmpty() && environment.variable("MURE_HOST") == null && context().equals(ContextStore.DEFAULT);
     }
 
     /** Whether this run shows the managers a certificate of the cluster's root, as from another machine. */

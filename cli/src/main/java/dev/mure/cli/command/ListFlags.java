@@ -2,7 +2,7 @@ package dev.mure.cli.command;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.docker.DockerText;
 import java.util.List;
 import java.util.Optional;
@@ -70,7 +70,7 @@ public record ListFlags<T>(String shortName, String name, String label, String r
          * @param environment of the command itself
          */
         List<T> change(List<T> list, List<String> removed, List<String> added, String removeFlag, String addFlag,
-                Environment environment);
+                CliEnvironment environment);
 
         /** Whether a removal finds something. */
         boolean finds(List<T> list, String removed, String removeFlag);
@@ -101,12 +101,12 @@ public record ListFlags<T>(String shortName, String name, String label, String r
     }
 
     /** Fills the list of something new. */
-    public void applyToNew(Flags flags, Message.Builder message, Environment environment) {
+    public void applyToNew(Flags flags, Message.Builder message, CliEnvironment environment) {
         change(message, List.of(), flags.values(name), name, environment);
     }
 
     /** Changes the list as it is asked for. */
-    public void apply(Flags flags, Message.Builder message, Environment environment) {
+    public void apply(Flags flags, Message.Builder message, CliEnvironment environment) {
         change(message, flags.values(remove()), flags.values(add()), add(), environment);
     }
 
@@ -132,7 +132,7 @@ public record ListFlags<T>(String shortName, String name, String label, String r
     }
 
     private void change(Message.Builder message, List<String> removed, List<String> added, String addFlag,
-            Environment environment) {
+            CliEnvironment environment) {
         if (!removed.isEmpty() || !added.isEmpty()) {
             List<T> before = place.read(message);
             List<T> after = rule.change(before, removed, added, remove(), addFlag, environment);

@@ -2,7 +2,7 @@ package dev.mure.cli.connect;
 
 import dev.mure.cli.context.ClientCredentials;
 import dev.mure.cli.context.Pem;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -57,7 +57,7 @@ public final class ClientTls {
         try {
             X509Certificate certificate = certificates(credentials.certificate()).getFirst();
             if (Instant.now().isAfter(certificate.getNotAfter().toInstant())) {
-                throw new CommandFailure(ExitCode.FAILURE, "the client certificate of " + origin + " has expired on "
+                throw new CommandException(ExitCode.FAILURE, "the client certificate of " + origin + " has expired on "
                         + certificate.getNotAfter().toInstant()
                         + ": have another made with 'mure swarm client-certificate' on a manager");
             }
@@ -75,7 +75,7 @@ public final class ClientTls {
             context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
             return context.getSocketFactory();
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
-            throw new CommandFailure(ExitCode.FAILURE,
+            throw new CommandException(ExitCode.FAILURE,
                     "the client certificate of " + origin + " can't be used: " + e.getMessage());
         }
     }

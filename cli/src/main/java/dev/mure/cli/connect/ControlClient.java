@@ -3,15 +3,15 @@ package dev.mure.cli.connect;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MethodRules;
 import dev.mure.features.NewFields;
 import dev.mure.node.Deadline;
-import dev.mure.node.SilentManager;
+import dev.mure.node.UnresponsiveManager;
 import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ImageChoice;
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ControlClient {
     /** How long one call is tried. An election takes a second. */
-    static final Duration PATIENCE = Duration.ofSeconds(10);
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** How long one of several managers may stay silent before the next is asked. */
-    static final Duration PATIENCE_WITH_ONE = Duration.ofSeconds(4);
+    static final Duration TIMEOUT_WITH_ONE = Duration.ofSeconds(4);
     /** How much longer a registry may take that is asked for an image. */
     private static final Duration LOOKING_UP = Duration.ofSeconds(10);
     /** How much longer managers may wait for the tasks of a service that was removed just before. */
@@ -79,7 +79,7 @@ public final class ControlClient {
             R whole = (R) empty.getParserForType().parseFrom(answer);
             return whole;
         } catch (InvalidProtocolBufferException e) {
-            throw new CommandFailure(ExitCode.BUG,
+            throw new CommandException(ExitCode.BUG,
                     "the answer to " + method + " can't be read: " + e.getMessage());
         }
     }
@@ -99,7 +99,7 @@ public final class ControlClient {
     /** For what one manager does for itself: if there were others, they would be asked next. */
     public void requireOne(String command) {
         if (managers.count() != 1) {
-            throw new WrongUsage("'" + command + "' is about one manager, and there are several addresses (" + managers
+            throw new UsageErrors("'" + command + "' is about one manager, and there are several addresses (" + managers
                     + "): name the one with --host");
         }
     }
@@ -112,7 +112,7 @@ public final class ControlClient {
                     call(GetSwarmStatusRequest.getDefaultInstance(), GetSwarmStatusResponse.getDefaultInstance());
             for (ManagerStatus manager : swarm.getManagersList()) {
                 if (manager.getLeader() && FeatureLevel.of(manager.getFeatureLevel()) < wanted.level()) {
-                    throw new CommandFailure(ExitCode.FAILURE,
+                    throw new CommandException(ExitCode.FAILURE,
                             wanted.summary() + ": needs a newer version on " + manager.getNodeName());
                 }
             }
@@ -135,8 +135,8 @@ public final class ControlClient {
     }
 
     /** The end of a command that can't see any more what becomes of a change that was made. */
-    public CommandFailure lostContact(String why) {
-        return new CommandFailure(ExitCode.OUTCOME_UNKNOWN, "lost contact with the managers at " + managers + " (" + why
+    public CommandException lostContact(String why) {
+        return new CommandException(ExitCode.OUTCOME_UNKNOWN, "lost contact with the managers at " + managers + " (" + why
                 + "): what was asked for goes on in the cluster; look at it through another manager or when this one is back");
     }
 
@@ -146,8 +146,8 @@ public final class ControlClient {
         private final String type;
         private final byte[] request;
         private final boolean write;
-        private final Duration patience;
-        private final Duration patienceWithOne;
+        private final Duration timeout;
+        private final Duration timeoutWithOne;
         private final Deadline deadline;
         /** Whether a manager may have carried a write out without our seeing the answer. */
         private boolean outcomeUnknown;
@@ -159,9 +159,9 @@ public final class ControlClient {
             this.type = type;
             this.request = request;
             this.write = write;
-            this.patience = PATIENCE.plus(extra);
-            this.patienceWithOne = PATIENCE_WITH_ONE.plus(extra);
-            this.deadline = Deadline.in(patience, time::nanoTime);
+            this.timeout = TIMEOUT.plus(extra);
+            this.timeoutWithOne = TIMEOUT_WITH_ONE.plus(extra);
+            this.deadline = Deadline.in(timeout, time::nanoTime);
         }
 
         byte[] untilAnswered() {
@@ -208,10 +208,10 @@ public final class ControlClient {
             }
         }
 
-        private CommandFailure failure(boolean someoneThere) {
+        private CommandException failure(boolean someoneThere) {
             if (outcomeUnknown) {
                 String why = lastAnswer != null ? lastAnswer.getMessage() : lastTrouble;
-                return new CommandFailure(ExitCode.OUTCOME_UNKNOWN,
+                return new CommandException(ExitCode.OUTCOME_UNKNOWN,
                         "the answer to " + method + " was lost (" + why
                                 + "): the change may have been made or not; look before you repeat it");
             }
@@ -223,20 +223,20 @@ public final class ControlClient {
                 if (lastAnswer.inVain()) {
                     return lastAnswer;
                 }
-                return new CommandFailure(ExitCode.UNREACHABLE,
-                        "no manager could answer within " + patience.toSeconds() + " seconds"
+                return new CommandException(ExitCode.UNREACHABLE,
+                        "no manager could answer within " + timeout.toSeconds() + " seconds"
                                 + (why.isEmpty() ? "" : ": " + why));
             }
             String why = managers.count() == 1 && lastTrouble != null ? lastTrouble : "none answers";
             if (changed) {
                 return lostContact(why);
             }
-            return new CommandFailure(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + why
-                    + (someoneThere ? "" : "; " + Advice.whereNobodyAnswers(managers.at(0), SilentManager.HERE)));
+            return new CommandException(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + why
+                    + (someoneThere ? "" : "; " + ConnectionAdvice.whereNobodyAnswers(managers.at(0), UnresponsiveManager.HERE)));
         }
 
         private byte[] attempt(Endpoint endpoint) throws IOException {
-            Duration timeout = managers.count() > 1 ? deadline.left(patienceWithOne) : deadline.left();
+            Duration timeout = managers.count() > 1 ? deadline.left(timeoutWithOne) : deadline.left();
             try (HttpConnection connection = HttpConnection.open(endpoint, timeout)) {
                 int status = connection.post(SERVICE + method, type, timeout.toMillis(), request);
                 byte[] body = connection.readBody();

@@ -1,10 +1,10 @@
 package dev.mure.cli.connect;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 
 /** A manager's answer that is an error. */
-public final class ControlException extends CommandFailure {
+public final class ControlException extends CommandException {
     private final Code code;
     private final boolean inVain;
 

@@ -3,7 +3,7 @@ package dev.mure.cli.connect;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.BackUpClusterRequest;
 import dev.mure.v1.BackUpClusterResponse;
@@ -38,40 +38,40 @@ public final class ControlStreams {
      * @throws ControlException when it answers with another error
      */
     public MessageStream<ServiceProgress> watchService(WatchServiceRequest request, int tries) throws IOException {
-        return open("WatchService", request, ServiceProgress.parser(), tries, ControlClient.PATIENCE_WITH_ONE);
+        return open("WatchService", request, ServiceProgress.parser(), tries, ControlClient.TIMEOUT_WITH_ONE);
     }
 
     /** The same for all services and nodes. */
     public MessageStream<WatchClusterResponse> watchCluster(int tries) throws IOException {
         return open("WatchCluster", WatchClusterRequest.getDefaultInstance(), WatchClusterResponse.parser(), tries,
-                ControlClient.PATIENCE_WITH_ONE);
+                ControlClient.TIMEOUT_WITH_ONE);
     }
 
     /** The same for events. */
     public MessageStream<WatchEventsResponse> watchEvents(WatchEventsRequest request, int tries) throws IOException {
-        return open("WatchEvents", request, WatchEventsResponse.parser(), tries, ControlClient.PATIENCE_WITH_ONE);
+        return open("WatchEvents", request, WatchEventsResponse.parser(), tries, ControlClient.TIMEOUT_WITH_ONE);
     }
 
     /** The same for what tasks write. */
     public MessageStream<ReadLogsResponse> readLogs(ReadLogsRequest request, int tries) throws IOException {
-        return open("ReadLogs", request, ReadLogsResponse.parser(), tries, ControlClient.PATIENCE_WITH_ONE);
+        return open("ReadLogs", request, ReadLogsResponse.parser(), tries, ControlClient.TIMEOUT_WITH_ONE);
     }
 
     /**
      * Opens a stream of the whole state at one manager.
      *
      * @param tries counts up over tries, so that each asks another manager
-     * @throws CommandFailure when nobody answers at the only address that there is
+     * @throws CommandException when nobody answers at the only address that there is
      * @throws IOException when that manager can't be reached or breaks off; another one may do better
      * @throws ControlException when it answers with another error
      */
     public MessageStream<BackUpClusterResponse> backUpCluster(int tries) throws IOException {
         try {
             return open("BackUpCluster", BackUpClusterRequest.getDefaultInstance(), BackUpClusterResponse.parser(),
-                    tries, ControlClient.PATIENCE);
+                    tries, ControlClient.TIMEOUT);
         } catch (ConnectFailure e) {
             if (managers.count() == 1) {
-                throw new CommandFailure(ExitCode.UNREACHABLE,
+                throw new CommandException(ExitCode.UNREACHABLE,
                         "cannot reach a manager at " + managers + ": " + e.reason());
             }
             throw e;
@@ -79,10 +79,10 @@ public final class ControlStreams {
     }
 
     private <T> MessageStream<T> open(String method, MessageLite request, Parser<T> parser, int tries,
-            Duration patience) throws IOException {
+            Duration timeout) throws IOException {
         int position = managers.position(tries);
         MessageStream<T> stream =
-                MessageStream.open(managers.at(position), ControlClient.SERVICE + method, request, parser, patience);
+                MessageStream.open(managers.at(position), ControlClient.SERVICE + method, request, parser, timeout);
         managers.prefer(position);
         return stream;
     }
@@ -91,7 +91,7 @@ public final class ControlStreams {
     public MessageStream<ByteString> passOn(String method, byte[] json, int tries) throws IOException {
         int position = managers.position(tries);
         MessageStream<ByteString> stream = MessageStream.open(managers.at(position), ControlClient.SERVICE + method,
-                "application/connect+json", json, bytes -> bytes, ControlClient.PATIENCE_WITH_ONE);
+                "application/connect+json", json, bytes -> bytes, ControlClient.TIMEOUT_WITH_ONE);
         managers.prefer(position);
         return stream;
     }
@@ -113,7 +113,7 @@ public final class ControlStreams {
             try {
                 DuplexStream<TaskOutput> stream =
                         DuplexStream.open(managers.at(position), ControlClient.SERVICE + method,
-                                TaskOutput.parser(), ControlClient.PATIENCE_WITH_ONE);
+                                TaskOutput.parser(), ControlClient.TIMEOUT_WITH_ONE);
                 stream.send(first);
                 managers.prefer(position);
                 return stream;
@@ -121,6 +121,6 @@ public final class ControlStreams {
                 trouble = String.valueOf(e.getMessage());
             }
         }
-        throw new CommandFailure(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + trouble);
+        throw new CommandException(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + trouble);
     }
 }

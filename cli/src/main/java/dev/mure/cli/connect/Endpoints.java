@@ -1,13 +1,13 @@
 package dev.mure.cli.connect;
 
 import dev.mure.cli.context.ClientCredentials;
-import dev.mure.cli.context.Context;
-import dev.mure.cli.context.Contexts;
+import dev.mure.cli.context.ClusterContext;
+import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.context.PrivateFile;
-import dev.mure.cli.process.CommandFailure;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.node.ManagerSocket;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,20 +34,20 @@ public final class Endpoints {
      * @param hosts values of {@code --host}, each one address or several with commas between
      * @param context value of {@code --context}; null when it was not given
      */
-    public static List<Endpoint> of(List<String> hosts, @Nullable String context, Environment environment) {
+    public static List<Endpoint> of(List<String> hosts, @Nullable String context, CliEnvironment environment) {
         return chosen(hosts, context, environment, () -> certificateFile(environment));
     }
 
     /** The same with those credentials in place of {@code MURE_CERT}. */
     public static List<Endpoint> showing(ClientCredentials credentials, String origin, List<String> hosts,
-            @Nullable String context, Environment environment) {
+            @Nullable String context, CliEnvironment environment) {
         return chosen(hosts, context, environment, () -> new ClientTls(credentials, origin));
     }
 
-    private static List<Endpoint> chosen(List<String> hosts, @Nullable String context, Environment environment,
+    private static List<Endpoint> chosen(List<String> hosts, @Nullable String context, CliEnvironment environment,
             Supplier<ClientTls> fromFile) {
         if (!hosts.isEmpty() && context != null) {
-            throw new WrongUsage("--host and --context both say which managers: give one of them");
+            throw new UsageErrors("--host and --context both say which managers: give one of them");
         }
         List<Endpoint> endpoints = new ArrayList<>();
         for (String value : hosts) {
@@ -55,8 +55,8 @@ public final class Endpoints {
         }
         if (endpoints.isEmpty()) {
             String name = context(context, environment);
-            if (!name.equals(Contexts.DEFAULT)) {
-                return of(Contexts.of(environment).get(name));
+            if (!name.equals(ContextStore.DEFAULT)) {
+                return of(ContextStore.of(environment).get(name));
             }
             addAll(endpoints, environment.variable("MURE_HOST"), "MURE_HOST", fromFile);
         }
@@ -85,26 +85,26 @@ public final class Endpoints {
      *
      * @param context value of {@code --context}; null when it was not given
      */
-    public static String context(@Nullable String context, Environment environment) {
+    public static String context(@Nullable String context, CliEnvironment environment) {
         if (context != null) {
             return context;
         }
         if (environment.variable("MURE_HOST") != null) {
-            return Contexts.DEFAULT;
+            return ContextStore.DEFAULT;
         }
         String variable = environment.variable("MURE_CONTEXT");
-        return variable != null ? variable : Contexts.of(environment).current();
+        return variable != null ? variable : ContextStore.of(environment).current();
     }
 
     /** Those of a context. */
-    public static List<Endpoint> of(Context context) {
+    public static List<Endpoint> of(ClusterContext context) {
         String origin = "context \"" + context.name() + "\"";
         List<Endpoint> endpoints = new ArrayList<>();
         for (String host : context.hosts()) {
             addAll(endpoints, host, origin, () -> {
                 ClientCredentials credentials = context.credentials();
                 if (credentials == null) {
-                    throw new CommandFailure(ExitCode.FAILURE,
+                    throw new CommandException(ExitCode.FAILURE,
                             origin + " has no client certificate, which " + host + " needs: make it anew with --cert");
                 }
                 return new ClientTls(credentials, origin);
@@ -113,18 +113,18 @@ public final class Endpoints {
         return endpoints;
     }
 
-    private static ClientTls certificateFile(Environment environment) {
+    private static ClientTls certificateFile(CliEnvironment environment) {
         String file = environment.variable("MURE_CERT");
         if (file == null) {
-            throw new WrongUsage("tcp:// needs a client certificate: set MURE_CERT to the file that 'mure swarm"
+            throw new UsageErrors("tcp:// needs a client certificate: set MURE_CERT to the file that 'mure swarm"
                     + " client-certificate' made on a manager, or make a context with it ('mure context create')");
         }
         try {
             return new ClientTls(ClientCredentials.read(Path.of(file)), file);
         } catch (IOException e) {
-            throw new WrongUsage("can't read MURE_CERT " + file + ": " + PrivateFile.reason(e));
+            throw new UsageErrors("can't read MURE_CERT " + file + ": " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {
-            throw new WrongUsage("MURE_CERT " + file + " can't be used: " + e.getMessage());
+            throw new UsageErrors("MURE_CERT " + file + " can't be used: " + e.getMessage());
         }
     }
 
@@ -146,7 +146,7 @@ public final class Endpoints {
     }
 
     /** The data folder of a manager that the same user starts without saying where: the manager uses the same rule. */
-    private static Path dataDirectory(Environment environment) {
+    private static Path dataDirectory(CliEnvironment environment) {
         String chosen = environment.variable("MURE_DATA_DIR");
         if (chosen != null) {
             return Path.of(chosen);

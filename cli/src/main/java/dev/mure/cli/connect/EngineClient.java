@@ -8,7 +8,7 @@ import java.time.Duration;
 public final class EngineClient {
 
     /** An engine gives its swarm 20 s for an answer. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** What it said. */
     public record Answer(int status, String body) {}
@@ -22,7 +22,7 @@ public final class EngineClient {
      * @throws ConnectFailure when nobody is there
      */
     public static Answer ask(Endpoint.UnixSocket engine, String method, String path, String json) throws IOException {
-        try (HttpConnection connection = HttpConnection.open(engine, PATIENCE)) {
+        try (HttpConnection connection = HttpConnection.open(engine, TIMEOUT)) {
             int status = connection.send(method, path, "application/json", "Connection: close",
                     json.getBytes(StandardCharsets.UTF_8));
             return new Answer(status, new String(connection.readBody(), StandardCharsets.UTF_8));

@@ -1,6 +1,6 @@
 package dev.mure.cli.connect;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -67,7 +67,7 @@ final class HttpConnection implements Closeable {
             channel.connect(address);
             return new HttpConnection(endpoint,
                     endpoint instanceof Endpoint.Tls tls ? TlsChannel.over(channel, tls) : channel, watchdog);
-        } catch (CommandFailure e) {
+        } catch (CommandException e) {
             close(channel, watchdog);
             throw e;
         } catch (IOException | RuntimeException e) {

@@ -30,11 +30,11 @@ final class LocalManager {
      */
     static Optional<String> otherUser(Path processes, String self) throws IOException {
         Optional<String> other = Optional.empty();
-        try (DirectoryStream<Path> folders = Files.newDirectoryStream(processes, "[0-9]*")) {
-            for (Path folder : folders) {
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(processes, "[0-9]*")) {
+            for (Path directory : directories) {
                 try {
-                    if (Files.readString(folder.resolve("cmdline"), StandardCharsets.ISO_8859_1).contains(MAIN_CLASS)) {
-                        String user = Files.getOwner(folder).getName();
+                    if (Files.readString(directory.resolve("cmdline"), StandardCharsets.ISO_8859_1).contains(MAIN_CLASS)) {
+                        String user = Files.getOwner(directory).getName();
                         if (user.equals(self)) {
                             return Optional.empty();
                         }

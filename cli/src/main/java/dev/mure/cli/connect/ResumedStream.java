@@ -1,6 +1,6 @@
 package dev.mure.cli.connect;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
 import java.io.IOException;
@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 public final class ResumedStream {
     /** A stream that is silent for longer is opened anew: who vanished does not say so. */
     private static final Duration SILENCE = Duration.ofMinutes(1);
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     private final ControlClient client;
@@ -45,8 +45,8 @@ public final class ResumedStream {
             } catch (IOException e) {
                 tries++;
                 boolean nobodyThere = e instanceof ConnectFailure && !heardAny && tries >= client.managerCount();
-                if (nobodyThere || time.nanoTime() - heard > PATIENCE.plus(SILENCE).toNanos()) {
-                    throw new CommandFailure(ExitCode.UNREACHABLE,
+                if (nobodyThere || time.nanoTime() - heard > TIMEOUT.plus(SILENCE).toNanos()) {
+                    throw new CommandException(ExitCode.UNREACHABLE,
                             "cannot reach a manager at " + client.addresses() + ": " + e.getMessage());
                 }
                 time.pause(PAUSE);

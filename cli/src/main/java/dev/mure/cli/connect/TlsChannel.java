@@ -1,6 +1,6 @@
 package dev.mure.cli.connect;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,7 +28,7 @@ final class TlsChannel implements ByteChannel {
     /**
      * Shakes hands.
      *
-     * @throws CommandFailure when one of the two does not trust the other: asking again is in vain
+     * @throws CommandException when one of the two does not trust the other: asking again is in vain
      */
     static TlsChannel over(SocketChannel channel, Endpoint.Tls endpoint) throws IOException {
         SSLSocket socket = (SSLSocket) endpoint.tls().sockets()
@@ -81,20 +81,20 @@ final class TlsChannel implements ByteChannel {
         channel.close();
     }
 
-    private static CommandFailure distrust(Endpoint.Tls endpoint, SSLException e) {
+    private static CommandException distrust(Endpoint.Tls endpoint, SSLException e) {
         String message = String.valueOf(e.getMessage());
         if (message.contains("fatal alert")) {
-            return new CommandFailure(ExitCode.FAILURE, endpoint + " does not accept the client certificate of "
+            return new CommandException(ExitCode.FAILURE, endpoint + " does not accept the client certificate of "
                     + endpoint.tls().origin() + " (" + message
                     + "): it is of another cluster, has expired, or the clocks differ");
         }
         if (message.contains("PKIX") || message.contains("certificate")) {
-            return new CommandFailure(ExitCode.FAILURE, endpoint + " is no manager of the cluster that the CA of "
+            return new CommandException(ExitCode.FAILURE, endpoint + " is no manager of the cluster that the CA of "
                     + endpoint.tls().origin()
                     + " stands for, or the cluster's root was replaced since: then have another"
                     + " certificate made with 'mure swarm client-certificate' on a manager (" + message + ")");
         }
-        return new CommandFailure(ExitCode.FAILURE, endpoint + " does not speak TLS as a manager's --http-port does ("
+        return new CommandException(ExitCode.FAILURE, endpoint + " does not speak TLS as a manager's --http-port does ("
                 + message + ")");
     }
 }

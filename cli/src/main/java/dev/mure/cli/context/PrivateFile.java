@@ -21,16 +21,16 @@ public final class PrivateFile {
     /** Writes or replaces a file, whole or not at all. Its folders are made, for the owner only. */
     public static void write(Path file, String text) throws IOException {
         Path absolute = file.toAbsolutePath();
-        Path folder = absolute.getParent();
-        if (folder == null) {
+        Path directory = absolute.getParent();
+        if (directory == null) {
             throw new IOException("it is a folder");
         }
-        if (!Files.isDirectory(folder)) {
-            Files.createDirectories(folder,
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(directory,
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         }
         // For its owner only, as the JDK makes them.
-        Path temporary = Files.createTempFile(folder, absolute.getFileName() + ".", ".tmp");
+        Path temporary = Files.createTempFile(directory, absolute.getFileName() + ".", ".tmp");
         try {
             Files.writeString(temporary, text);
             Files.move(temporary, absolute, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);

@@ -1,7 +1,7 @@
 package dev.mure.cli.format;
 
 import dev.mure.docker.DockerText;
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Origin;
@@ -44,8 +44,8 @@ public final class ExplanationText {
     }
 
     /** With the names that {@code --format} knows. */
-    public static Document document(Explanation explanation) {
-        return new Document()
+    public static TemplateObject document(Explanation explanation) {
+        return new TemplateObject()
                 .put("Subject", explanation.getSubject().name().toLowerCase(Locale.ROOT))
                 .put("ID", explanation.getId())
                 .put("Name", explanation.getName())

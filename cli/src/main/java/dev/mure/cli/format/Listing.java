@@ -1,7 +1,7 @@
 package dev.mure.cli.format;
 
-import dev.mure.node.template.Document;
-import dev.mure.node.template.Json;
+import dev.mure.node.template.TemplateObject;
+import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.node.template.Template;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,13 +100,13 @@ public final class Listing {
     private String json() {
         StringBuilder text = new StringBuilder();
         for (Object[] row : rows) {
-            text.append(Json.compact(new TreeMap<>(fields(row).shown()))).append('\n');
+            text.append(JsonTreeWriter.compact(new TreeMap<>(fields(row).shown()))).append('\n');
         }
         return text.toString();
     }
 
     private String tableOf(Template template) {
-        Document headers = new Document();
+        TemplateObject headers = new TemplateObject();
         for (Column column : columns) {
             headers.put(column.field(), column.header());
         }
@@ -123,8 +123,8 @@ public final class Listing {
         return Template.parse(source, fields(new Object[columns.size()]));
     }
 
-    private Document fields(Object[] row) {
-        Document fields = new Document();
+    private TemplateObject fields(Object[] row) {
+        TemplateObject fields = new TemplateObject();
         for (int i = 0; i < row.length; i++) {
             fields.put(columns.get(i).field(), row[i]);
         }

@@ -54,8 +54,8 @@ public final class StandardStream extends OutputStream {
     /**
      * Writes all of it.
      *
-     * @throws ReaderGone when nobody reads it
-     * @throws CommandFailure when there is no room for it, say
+     * @throws BrokenPipeException when nobody reads it
+     * @throws CommandException when there is no room for it, say
      */
     @Override
     public void write(byte[] bytes, int offset, int length) {
@@ -63,10 +63,10 @@ public final class StandardStream extends OutputStream {
             file.write(bytes, offset, length);
         } catch (IOException e) {
             if (leadsToReader()) {
-                throw new ReaderGone();
+                throw new BrokenPipeException();
             }
             if (mayFail) {
-                throw new CommandFailure(ExitCode.FAILURE, "the output can't be written: " + e.getMessage());
+                throw new CommandException(ExitCode.FAILURE, "the output can't be written: " + e.getMessage());
             }
         }
     }

@@ -2,8 +2,8 @@ package dev.mure.cli.progress;
 
 import dev.mure.cli.format.FailureReport;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.progress.Picture.SlotLine;
-import dev.mure.cli.progress.Picture.Verification;
+import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
+import dev.mure.cli.progress.ProgressSnapshot.Verification;
 import dev.mure.docker.DockerText;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.PauseCause;
@@ -30,7 +30,7 @@ public final class Convergence {
     private static final Duration DEFAULT_PROGRESS_DEADLINE = Duration.ofMinutes(10);
 
     private final String name;
-    private final Goal goal;
+    private final ConvergenceGoal goal;
 
     private @Nullable ServiceProgress newest;
     private long newestNanos;
@@ -44,13 +44,13 @@ public final class Convergence {
     /** Why it is being rolled back, as the rollback's beginning said it. */
     private String rollback = "";
     private boolean sawUpdate;
-    private final WaitingReasons waiting = new WaitingReasons();
+    private final WaitReasonTracker waiting = new WaitReasonTracker();
 
     /**
      * @param name of the service as the user typed it
      * @param goal what the command waits for
      */
-    public Convergence(String name, Goal goal) {
+    public Convergence(String name, ConvergenceGoal goal) {
         this.name = name;
         this.goal = goal;
     }
@@ -85,14 +85,14 @@ public final class Convergence {
     }
 
     /** Whether the command can end. */
-    public Verdict verdict(long nowNanos) {
+    public ConvergenceResult verdict(long nowNanos) {
         if (newest == null) {
-            return new Verdict.Pending();
+            return new ConvergenceResult.Pending();
         }
         ServiceView service = newest.getService();
         RolloutState state = state(service);
         if (isReplaced(service, state)) {
-            return new Verdict.Stopped(ExitCode.FAILURE,
+            return new ConvergenceResult.Stopped(ExitCode.FAILURE,
                     "service update replaced: revision " + service.getRevision() + " was asked for in the meantime",
                     List.of());
         }
@@ -106,29 +106,29 @@ public final class Convergence {
             case ROLLOUT_STATE_ROLLBACK_PAUSED -> stopped(
                     isPlanned(rollout.getPauseCause()) ? ExitCode.PAUSED : ExitCode.ROLLBACK_FAILED,
                     "service rollback paused: ", rollout);
-            case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> new Verdict.Pending();
+            case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> new ConvergenceResult.Pending();
             case ROLLOUT_STATE_COMPLETED ->
-                    goal instanceof Goal.Stable ? afterWatching(nowNanos) : new Verdict.Done();
+                    goal instanceof ConvergenceGoal.Stable ? afterWatching(nowNanos) : new ConvergenceResult.Done();
             case ROLLOUT_STATE_ROLLBACK_COMPLETED -> switch (goal) {
-                case Goal.Stable() -> sawUpdate
+                case ConvergenceGoal.Stable() -> sawUpdate
                         ? stopped(ExitCode.ROLLED_BACK, "service rolled back: ", rollout)
                         : afterWatching(nowNanos);
-                case Goal.TakenBack(_) -> new Verdict.Done();
-                case Goal.Updated(_) -> stopped(ExitCode.ROLLED_BACK, "service rolled back: ", rollout);
-                case Goal.RolloutOver() -> sawUpdate || rollout.hasFailure()
+                case ConvergenceGoal.TakenBack(_) -> new ConvergenceResult.Done();
+                case ConvergenceGoal.Updated(_) -> stopped(ExitCode.ROLLED_BACK, "service rolled back: ", rollout);
+                case ConvergenceGoal.RolloutOver() -> sawUpdate || rollout.hasFailure()
                         ? stopped(ExitCode.ROLLED_BACK, "service rolled back: ", rollout)
-                        : new Verdict.Done();
+                        : new ConvergenceResult.Done();
             };
             case ROLLOUT_STATE_UNSPECIFIED, UNRECOGNIZED -> afterWatching(nowNanos);
         };
     }
 
-    private Verdict afterWatching(long nowNanos) {
+    private ConvergenceResult afterWatching(long nowNanos) {
         if (newest == null) {
-            return new Verdict.Pending();
+            return new ConvergenceResult.Pending();
         }
         if (isCompleted(newest) || (allRun && watchLeft(nowNanos) <= 0)) {
-            return new Verdict.Done();
+            return new ConvergenceResult.Done();
         }
         int givenUp = SlotLines.givenUp(newest);
         if (givenUp > 0 && SlotLines.asAsked(newest) + givenUp == SlotLines.slots(newest)) {
@@ -141,11 +141,11 @@ public final class Convergence {
         Duration deadline = progressDeadline();
         return nowNanos - progressSinceNanos > deadline.toNanos()
                 ? notStable(newest, "without progress for " + GoDuration.print(deadline))
-                : new Verdict.Pending();
+                : new ConvergenceResult.Pending();
     }
 
-    private Verdict notStable(ServiceProgress progress, String why) {
-        return new Verdict.Stopped(ExitCode.TIMED_OUT, "service not stable: " + SlotLines.asAsked(progress) + " out of "
+    private ConvergenceResult notStable(ServiceProgress progress, String why) {
+        return new ConvergenceResult.Stopped(ExitCode.TIMED_OUT, "service not stable: " + SlotLines.asAsked(progress) + " out of "
                 + SlotLines.slots(progress) + (SlotLines.isJob(progress) ? " tasks are complete, " : " tasks run, ")
                 + why,
                 whatIsWrong(progress));
@@ -170,14 +170,14 @@ public final class Convergence {
     /** Whether somebody asked for something else than what is followed. A rollback is no replacement but an end of it. */
     private boolean isReplaced(ServiceView service, RolloutState state) {
         long wanted = switch (goal) {
-            case Goal.Updated(long revision) -> revision;
-            case Goal.TakenBack(long revision) -> revision;
-            case Goal.Stable(),Goal.RolloutOver() -> 0;
+            case ConvergenceGoal.Updated(long revision) -> revision;
+            case ConvergenceGoal.TakenBack(long revision) -> revision;
+            case ConvergenceGoal.Stable(),ConvergenceGoal.RolloutOver() -> 0;
         };
         return wanted != 0 && service.getRevision() != wanted && !isRollback(state);
     }
 
-    private Verdict stopped(ExitCode exitCode, String docker, Rollout rollout) {
+    private ConvergenceResult stopped(ExitCode exitCode, String docker, Rollout rollout) {
         List<String> details = new ArrayList<>();
         boolean planned = isPlanned(rollout.getPauseCause());
         if (!planned) {
@@ -186,11 +186,11 @@ public final class Convergence {
         if (planned) {
             details.add(howToGoOn(name));
         }
-        return new Verdict.Stopped(exitCode, docker + rollout.getMessage(), details);
+        return new ConvergenceResult.Stopped(exitCode, docker + rollout.getMessage(), details);
     }
 
     /** What there is to see; null before a manager sent anything. */
-    public @Nullable Picture picture(long nowNanos) {
+    public @Nullable ProgressSnapshot picture(long nowNanos) {
         if (newest == null) {
             return null;
         }
@@ -204,8 +204,8 @@ public final class Convergence {
         boolean underWay = isUnderWay(state(newest.getService()));
         Verification verification = verification(newest, nowNanos);
         // That tasks are watched is said already.
-        boolean waits = underWay && !(verification instanceof Picture.Waiting);
-        return new Picture(rollback, overall, slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(newest, slots),
+        boolean waits = underWay && !(verification instanceof ProgressSnapshot.Waiting);
+        return new ProgressSnapshot(rollback, overall, slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(newest, slots),
                 waits ? waiting.lines(nowNanos) : List.of(), underWay ? left(newest, nowNanos) : Optional.empty(),
                 verification);
     }
@@ -232,30 +232,30 @@ public final class Convergence {
     }
 
     private Verification verification(ServiceProgress progress, long nowNanos) {
-        Verdict verdict = verdict(nowNanos);
+        ConvergenceResult verdict = verdict(nowNanos);
         RolloutState state = state(progress.getService());
         if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED && followsRollback(progress.getService())
-                && !(verdict instanceof Verdict.Pending)) {
-            return new Picture.Converged(name, "rollback: " + progress.getService().getRollout().getMessage());
+                && !(verdict instanceof ConvergenceResult.Pending)) {
+            return new ProgressSnapshot.Converged(name, "rollback: " + progress.getService().getRollout().getMessage());
         }
-        if (verdict instanceof Verdict.Done) {
-            return new Picture.Converged(name, remark(progress));
+        if (verdict instanceof ConvergenceResult.Done) {
+            return new ProgressSnapshot.Converged(name, remark(progress));
         }
         if (!allRun) {
-            return failureDetected ? new Picture.FailureDetected() : new Picture.NotYet();
+            return failureDetected ? new ProgressSnapshot.FailureDetected() : new ProgressSnapshot.NotYet();
         }
-        if (verdict instanceof Verdict.Stopped) {
-            return new Picture.NotYet();
+        if (verdict instanceof ConvergenceResult.Stopped) {
+            return new ProgressSnapshot.NotYet();
         }
         long rolloutWatches =
                 progress.getService().getRollout().getWatchUntilClockMillis() - progress.getClockMillis();
         if (isUnderWay(state) && rolloutWatches <= 0) {
-            return new Picture.NotYet();
+            return new ProgressSnapshot.NotYet();
         }
         long left = isUnderWay(state)
                 ? rolloutWatches * 1_000_000 - (nowNanos - newestNanos)
                 : watchLeft(nowNanos);
-        return new Picture.Waiting(Math.max(1, (left + 999_999_999) / 1_000_000_000));
+        return new ProgressSnapshot.Waiting(Math.max(1, (left + 999_999_999) / 1_000_000_000));
     }
 
     private long watchLeft(long nowNanos) {
@@ -315,6 +315,6 @@ public final class Convergence {
     /** Whether there is a rollback that matters here; for who only scales, one that ended before is history. */
     private boolean followsRollback(ServiceView service) {
         RolloutState state = state(service);
-        return isRollback(state) && (!(goal instanceof Goal.Stable) || isUnderWay(state) || !rollback.isEmpty());
+        return isRollback(state) && (!(goal instanceof ConvergenceGoal.Stable) || isUnderWay(state) || !rollback.isEmpty());
     }
 }

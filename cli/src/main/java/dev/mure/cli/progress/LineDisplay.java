@@ -1,6 +1,6 @@
 package dev.mure.cli.progress;
 
-import dev.mure.cli.progress.Picture.SlotLine;
+import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,16 +18,16 @@ public final class LineDisplay implements ProgressDisplay {
     private final PrintStream out;
     /** What each slot showed last, blanks left out, so that an error that stays is not told again. */
     private final Map<String, SlotLine> lastWords = new HashMap<>();
-    private @Nullable Picture last;
+    private @Nullable ProgressSnapshot last;
 
     public LineDisplay(PrintStream out) {
         this.out = out;
     }
 
     @Override
-    public void show(Picture picture) {
+    public void show(ProgressSnapshot picture) {
         List<String> lines = new ArrayList<>();
-        Picture before = last;
+        ProgressSnapshot before = last;
         if (!picture.rollback().isEmpty() && (before == null || !before.rollback().equals(picture.rollback()))) {
             lines.add("rollback: " + picture.rollback());
         }
@@ -41,12 +41,12 @@ public final class LineDisplay implements ProgressDisplay {
             }
         }
         if (isNews(picture.left(), before == null ? Optional.empty() : before.left())) {
-            lines.add("estimate: " + Picture.words(picture.left().orElse(Duration.ZERO)));
+            lines.add("estimate: " + ProgressSnapshot.words(picture.left().orElse(Duration.ZERO)));
         }
         if (begins(before, picture)) {
-            lines.add("verify: " + Picture.words(picture.verification()));
-            if (!Picture.end(picture.verification()).isEmpty()) {
-                lines.add(Picture.end(picture.verification()));
+            lines.add("verify: " + ProgressSnapshot.words(picture.verification()));
+            if (!ProgressSnapshot.end(picture.verification()).isEmpty()) {
+                lines.add(ProgressSnapshot.end(picture.verification()));
             }
         }
         last = picture;
@@ -56,7 +56,7 @@ public final class LineDisplay implements ProgressDisplay {
         }
     }
 
-    private void addSlots(Picture picture, @Nullable Picture before, List<String> lines) {
+    private void addSlots(ProgressSnapshot picture, @Nullable ProgressSnapshot before, List<String> lines) {
         for (int i = 0; i < picture.slots().size(); i++) {
             SlotLine slot = picture.slots().get(i);
             SlotLine spoken = lastWords.get(slot.id());
@@ -74,7 +74,7 @@ public final class LineDisplay implements ProgressDisplay {
     /** Whether a reason stood there before; time that counts down is no news. */
     private static boolean isAmong(String reason, List<String> reasons) {
         for (String other : reasons) {
-            if (Reason.of(other).subject().equals(Reason.of(reason).subject())) {
+            if (WaitReason.of(other).subject().equals(WaitReason.of(reason).subject())) {
                 return true;
             }
         }
@@ -91,8 +91,8 @@ public final class LineDisplay implements ProgressDisplay {
     }
 
     /** Whether the verification says something that it did not say before; seconds that count down are no news. */
-    private static boolean begins(@Nullable Picture before, Picture now) {
-        return !Picture.words(now.verification()).isEmpty()
+    private static boolean begins(@Nullable ProgressSnapshot before, ProgressSnapshot now) {
+        return !ProgressSnapshot.words(now.verification()).isEmpty()
                 && (before == null || before.verification().getClass() != now.verification().getClass());
     }
 }

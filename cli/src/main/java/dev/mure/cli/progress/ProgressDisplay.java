@@ -4,12 +4,12 @@ package dev.mure.cli.progress;
 public interface ProgressDisplay {
 
     /** Shows what changed since the last picture. */
-    void show(Picture picture);
+    void show(ProgressSnapshot picture);
 
     /** Shows nothing. */
     ProgressDisplay QUIET = new ProgressDisplay() {
         @Override
-        public void show(Picture picture) {
+        public void show(ProgressSnapshot picture) {
             // That is what quiet means.
         }
     };

@@ -1,6 +1,6 @@
 package dev.mure.cli.progress;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.v1.ServiceProgress;
 import java.time.Duration;
 
@@ -17,7 +17,7 @@ public interface ProgressSource extends AutoCloseable {
     record Removed() implements Event {}
 
     /** No more can be learnt. The last event. */
-    record Failed(CommandFailure failure) implements Event {}
+    record Failed(CommandException failure) implements Event {}
 
     /** Nothing happened in the time given. */
     record Nothing() implements Event {}

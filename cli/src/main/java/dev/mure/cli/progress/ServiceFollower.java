@@ -1,6 +1,6 @@
 package dev.mure.cli.progress;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
 import java.time.Duration;
@@ -25,31 +25,31 @@ public final class ServiceFollower {
     /**
      * Returns when the service is as asked.
      *
-     * @throws CommandFailure when it will not be: the rollout stopped, the service is gone, no manager can be reached
+     * @throws CommandException when it will not be: the rollout stopped, the service is gone, no manager can be reached
      */
     public void follow() {
         while (true) {
             switch (source.next(TICK)) {
                 case ProgressSource.Changed(var progress) -> convergence.observe(progress, time.nanoTime());
-                case ProgressSource.Removed() -> throw new CommandFailure(ExitCode.FAILURE, "the service was removed");
+                case ProgressSource.Removed() -> throw new CommandException(ExitCode.FAILURE, "the service was removed");
                 case ProgressSource.Failed(var failure) -> throw failure;
                 case ProgressSource.Nothing() -> {
                     // Only time went on.
                 }
             }
             long now = time.nanoTime();
-            Picture picture = convergence.picture(now);
+            ProgressSnapshot picture = convergence.picture(now);
             if (picture != null) {
                 display.show(picture);
             }
             switch (convergence.verdict(now)) {
-                case Verdict.Pending() -> {
+                case ConvergenceResult.Pending() -> {
                     // Look again.
                 }
-                case Verdict.Done() -> {
+                case ConvergenceResult.Done() -> {
                     return;
                 }
-                case Verdict.Stopped stopped -> throw new RolloutStopped(stopped);
+                case ConvergenceResult.Stopped stopped -> throw new RolloutStoppedErrors(stopped);
             }
         }
     }

@@ -1,7 +1,7 @@
 package dev.mure.cli.progress;
 
-import dev.mure.cli.format.TroubleText;
-import dev.mure.cli.progress.Picture.SlotLine;
+import dev.mure.cli.format.TaskProblemText;
+import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import dev.mure.docker.DockerText;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceProgress;
@@ -51,7 +51,7 @@ final class SlotLines {
             return SlotLine.blank(id);
         }
         Task task = view.getTask();
-        String error = TroubleText.words(view).replace('\n', ' ');
+        String error = TaskProblemText.words(view).replace('\n', ' ');
         if (!error.isEmpty()) {
             return new SlotLine(id, "", 0, error);
         }

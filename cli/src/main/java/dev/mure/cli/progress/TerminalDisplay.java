@@ -1,6 +1,6 @@
 package dev.mure.cli.progress;
 
-import dev.mure.cli.progress.Picture.SlotLine;
+import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,11 +23,11 @@ public final class TerminalDisplay implements ProgressDisplay {
     }
 
     @Override
-    public void show(Picture picture) {
+    public void show(ProgressSnapshot picture) {
         screen.show(lines(picture));
     }
 
-    private List<String> lines(Picture picture) {
+    private List<String> lines(ProgressSnapshot picture) {
         List<String> lines = new ArrayList<>();
         if (!picture.rollback().isEmpty()) {
             lines.add("rollback: " + picture.rollback());
@@ -43,12 +43,12 @@ public final class TerminalDisplay implements ProgressDisplay {
         for (String reason : picture.waitingFor()) {
             lines.add("waiting: " + reason);
         }
-        picture.left().ifPresent(left -> lines.add("estimate: " + Picture.words(left)));
-        String verify = Picture.words(picture.verification());
+        picture.left().ifPresent(left -> lines.add("estimate: " + ProgressSnapshot.words(left)));
+        String verify = ProgressSnapshot.words(picture.verification());
         if (!verify.isEmpty()) {
             lines.add("verify: " + verify);
         }
-        String end = Picture.end(picture.verification());
+        String end = ProgressSnapshot.end(picture.verification());
         if (!end.isEmpty()) {
             lines.add(end);
         }

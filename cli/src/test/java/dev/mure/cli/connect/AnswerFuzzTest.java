@@ -1,7 +1,7 @@
 package dev.mure.cli.connect;
 
-import dev.mure.cli.process.CommandFailure;
-import dev.mure.cli.testing.FakeManager;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.fuzz.Fuzz;
 import dev.mure.v1.ListServicesRequest;
@@ -29,15 +29,15 @@ import org.junit.jupiter.api.io.TempDir;
 class AnswerFuzzTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final AtomicReference<byte[]> answer = new AtomicReference<>(new byte[0]);
-    private FakeManager manager;
+    private StubHttpManager manager;
 
     @BeforeEach
     void open() throws IOException {
-        manager = FakeManager.onUnixSocket(folder.resolve("s"));
-        FakeManager.Answer whatever = (out, _) -> out.write(answer.get());
+        manager = StubHttpManager.onUnixSocket(directory.resolve("s"));
+        StubHttpManager.Answer whatever = (out, _) -> out.write(answer.get());
         manager.answer("ListServices", whatever).answer("WatchService", whatever);
     }
 
@@ -47,10 +47,10 @@ class AnswerFuzzTest {
     }
 
     private ControlClient client() {
-        return new ControlClient(List.of(new Endpoint.UnixSocket(folder.resolve("s"))), new FakeTime());
+        return new ControlClient(List.of(new Endpoint.UnixSocket(directory.resolve("s"))), new FakeTime());
     }
 
-    private static byte[] recorded(FakeManager.Answer answer) throws IOException {
+    private static byte[] recorded(StubHttpManager.Answer answer) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         answer.send(bytes, InputStream.nullInputStream());
         return bytes.toByteArray();
@@ -59,10 +59,10 @@ class AnswerFuzzTest {
     @Test
     void answers() throws IOException {
         ListServicesResponse services = ListServicesResponse.newBuilder().setIndex(7).build();
-        List<byte[]> good = List.of(recorded(FakeManager.ok(services)), recorded(FakeManager.okInChunks(services)),
-                recorded(FakeManager.error(404, "not_found", "no")), recorded(FakeManager.quorumLost("lost")),
+        List<byte[]> good = List.of(recorded(StubHttpManager.ok(services)), recorded(StubHttpManager.okInChunks(services)),
+                recorded(StubHttpManager.error(404, "not_found", "no")), recorded(StubHttpManager.quorumLost("lost")),
                 "SSH-2.0-OpenSSH_9.2\r\n".getBytes(StandardCharsets.US_ASCII));
-        Fuzz.refusing(CommandFailure.class).bytes(good, Fuzz.runs() / 10, bytes -> {
+        Fuzz.refusing(CommandException.class).bytes(good, Fuzz.runs() / 10, bytes -> {
             answer.set(bytes);
             client().call(ListServicesRequest.getDefaultInstance(), ListServicesResponse.getDefaultInstance());
         });
@@ -71,9 +71,9 @@ class AnswerFuzzTest {
     @Test
     void streams() throws IOException {
         List<byte[]> good = List.of(
-                recorded(FakeManager.stream(List.of(ServiceProgress.newBuilder().setIndex(7).build()), "{}")),
-                recorded(FakeManager.stream(List.of(), "{\"error\":{\"code\":\"not_found\",\"message\":\"no\"}}")));
-        Fuzz.refusing(CommandFailure.class, IOException.class).bytes(good, Fuzz.runs() / 10, bytes -> {
+                recorded(StubHttpManager.stream(List.of(ServiceProgress.newBuilder().setIndex(7).build()), "{}")),
+                recorded(StubHttpManager.stream(List.of(), "{\"error\":{\"code\":\"not_found\",\"message\":\"no\"}}")));
+        Fuzz.refusing(CommandException.class, IOException.class).bytes(good, Fuzz.runs() / 10, bytes -> {
             answer.set(bytes);
             try (MessageStream<ServiceProgress> stream =
                     client().streams().watchService(WatchServiceRequest.getDefaultInstance(), 0)) {

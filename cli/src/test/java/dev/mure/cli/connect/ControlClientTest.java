@@ -3,11 +3,11 @@ package dev.mure.cli.connect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.ListServicesRequest;
@@ -31,34 +31,34 @@ import org.junit.jupiter.api.io.TempDir;
 class ControlClientTest {
     private static final ListServicesRequest LIST = ListServicesRequest.newBuilder().addIds("9mil").build();
     private static final ListServicesResponse LISTED =
-            ListServicesResponse.newBuilder().addServices(Samples.redis()).setIndex(5).build();
+            ListServicesResponse.newBuilder().addServices(SampleViews.redis()).setIndex(5).build();
     private static final CreateServiceRequest CREATE = CreateServiceRequest.newBuilder()
             .setRequest(RequestId.newBuilder().setId("r1"))
-            .setSpec(Samples.redisSpec())
+            .setSpec(SampleViews.redisSpec())
             .build();
     private static final CreateServiceResponse CREATED = CreateServiceResponse.newBuilder().setId("x").build();
 
     @TempDir
-    Path folder;
+    Path directory;
     private final FakeTime time = new FakeTime();
-    private final List<FakeManager> managers = new ArrayList<>();
+    private final List<StubHttpManager> managers = new ArrayList<>();
 
-    private FakeManager unix(String name) throws IOException {
-        return kept(FakeManager.onUnixSocket(folder.resolve(name)));
+    private StubHttpManager unix(String name) throws IOException {
+        return kept(StubHttpManager.onUnixSocket(directory.resolve(name)));
     }
 
-    private FakeManager tcp() throws IOException {
-        return kept(FakeManager.onTcp());
+    private StubHttpManager tcp() throws IOException {
+        return kept(StubHttpManager.onTcp());
     }
 
-    private FakeManager kept(FakeManager manager) {
+    private StubHttpManager kept(StubHttpManager manager) {
         managers.add(manager);
         return manager;
     }
 
     @AfterEach
     void close() throws IOException {
-        for (FakeManager manager : managers) {
+        for (StubHttpManager manager : managers) {
             manager.close();
         }
     }
@@ -73,17 +73,17 @@ class ControlClientTest {
         return new ControlClient(endpoints, time);
     }
 
-    private static FakeManager.Answer raw(String text) {
+    private static StubHttpManager.Answer raw(String text) {
         return (out, _) -> out.write(text.getBytes(StandardCharsets.US_ASCII));
     }
 
     @Test
     void speaksConnectOverAUnixSocket() throws IOException {
-        FakeManager manager = unix("m").answer("ListServices", LISTED);
+        StubHttpManager manager = unix("m").answer("ListServices", LISTED);
 
         assertThat(client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
 
-        FakeManager.Request request = manager.requests().getFirst();
+        StubHttpManager.Request request = manager.requests().getFirst();
         assertThat(request.body()).isEqualTo(LIST.toByteString());
         assertThat(request.headers()).containsEntry("Content-Type", "application/proto")
                 .containsEntry("Connect-Protocol-Version", "1")
@@ -93,7 +93,7 @@ class ControlClientTest {
 
     @Test
     void speaksConnectOverTcpAndReadsChunks() throws IOException {
-        FakeManager manager = tcp().answer("ListServices", FakeManager.okInChunks(LISTED));
+        StubHttpManager manager = tcp().answer("ListServices", StubHttpManager.okInChunks(LISTED));
 
         assertThat(client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
         assertThat("http://" + manager.requests().getFirst().headers().get("Host")).isEqualTo(manager.address());
@@ -101,7 +101,7 @@ class ControlClientTest {
 
     @Test
     void readsABodyThatEndsWithTheConnection() throws IOException {
-        FakeManager manager = tcp().answer("ListServices", (out, _) -> {
+        StubHttpManager manager = tcp().answer("ListServices", (out, _) -> {
             out.write("HTTP/1.1 200 OK\r\nContent-Type: application/proto\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             out.write(LISTED.toByteArray());
         });
@@ -111,7 +111,7 @@ class ControlClientTest {
 
     @Test
     void throwsTheErrorOfTheManager() throws IOException {
-        FakeManager manager = unix("m").refuse("ListServices", 404, "not_found", "no service \\\"x\\\" \\u00fc");
+        StubHttpManager manager = unix("m").refuse("ListServices", 404, "not_found", "no service \\\"x\\\" \\u00fc");
 
         assertThatExceptionOfType(ControlException.class)
                 .isThrownBy(() -> client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
@@ -125,7 +125,7 @@ class ControlClientTest {
 
     @Test
     void saysWhenSomebodyElseAnswers() throws IOException {
-        FakeManager manager = unix("m").answer("ListServices", (out, _) -> out.write(
+        StubHttpManager manager = unix("m").answer("ListServices", (out, _) -> out.write(
                 "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 2\r\n\r\nhi"
                         .getBytes(StandardCharsets.US_ASCII)));
 
@@ -137,10 +137,10 @@ class ControlClientTest {
 
     @Test
     void asksTheNextWhenOneIsDead() throws IOException {
-        FakeManager dead = tcp();
+        StubHttpManager dead = tcp();
         dead.close();
-        FakeManager alive = unix("b").answer("ListServices", LISTED);
-        ControlClient client = client("unix://" + folder.resolve("nosuch"), dead.address(), alive.address());
+        StubHttpManager alive = unix("b").answer("ListServices", LISTED);
+        ControlClient client = client("unix://" + directory.resolve("nosuch"), dead.address(), alive.address());
 
         assertThat(client.call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
         assertThat(client.call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
@@ -149,12 +149,12 @@ class ControlClientTest {
 
     @Test
     void doesNotEndAsIfNothingWasChangedAfterAChange() throws IOException {
-        FakeManager manager = unix("mure.sock").answer("RemoveService", RemoveServiceResponse.getDefaultInstance());
+        StubHttpManager manager = unix("mure.sock").answer("RemoveService", RemoveServiceResponse.getDefaultInstance());
         ControlClient client = client(manager.address());
         client.call(RemoveServiceRequest.getDefaultInstance(), RemoveServiceResponse.getDefaultInstance());
         manager.close();
 
-        assertThatExceptionOfType(CommandFailure.class)
+        assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client.call(LIST, ListServicesResponse.getDefaultInstance())).satisfies(e -> {
                     assertThat(e).hasMessageStartingWith("lost contact with the managers at " + manager.address());
                     assertThat(e.exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN);
@@ -163,9 +163,9 @@ class ControlClientTest {
 
     @Test
     void saysInOneLineThatNoManagerIsThere() throws IOException {
-        Path socket = folder.resolve("mure.sock");
+        Path socket = directory.resolve("mure.sock");
 
-        assertThatExceptionOfType(CommandFailure.class)
+        assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client("unix://" + socket).call(LIST, ListServicesResponse.getDefaultInstance()))
                 .satisfies(e -> {
                     // Then what to do, which depends on whether somebody else runs a manager on this machine.
@@ -174,10 +174,10 @@ class ControlClientTest {
                     assertThat(e.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
                 });
         unix("mure.sock").close();
-        assertThatExceptionOfType(CommandFailure.class)
+        assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client("unix://" + socket).call(LIST, ListServicesResponse.getDefaultInstance()))
                 .withMessageContaining(": nobody listens on the socket;");
-        assertThatExceptionOfType(CommandFailure.class)
+        assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client("unix://" + socket, "http://127.0.0.1:1").call(LIST,
                         ListServicesResponse.getDefaultInstance()))
                 .withMessageStartingWith(
@@ -187,7 +187,7 @@ class ControlClientTest {
 
     @Test
     void waitsForALeader() throws IOException {
-        FakeManager manager = unix("m").refuse("ListServices", 503, "unavailable", "no leader")
+        StubHttpManager manager = unix("m").refuse("ListServices", 503, "unavailable", "no leader")
                 .refuse("ListServices", 503, "unavailable", "no leader")
                 .answer("ListServices", LISTED);
 
@@ -197,9 +197,9 @@ class ControlClientTest {
 
     @Test
     void givesUpOnAClusterWithoutALeader() throws IOException {
-        FakeManager manager = unix("m").refuse("CreateService", 503, "unavailable", "the cluster has no leader");
+        StubHttpManager manager = unix("m").refuse("CreateService", 503, "unavailable", "the cluster has no leader");
 
-        assertThatExceptionOfType(CommandFailure.class)
+        assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client(manager.address()).call(CREATE, CreateServiceResponse.getDefaultInstance()))
                 .satisfies(e -> {
                     assertThat(e).hasMessage("no manager could answer within 10 seconds: the cluster has no leader");
@@ -210,8 +210,8 @@ class ControlClientTest {
 
     @Test
     void repeatsAWriteWithTheSameRequestId() throws IOException {
-        FakeManager broken = unix("a").answer("CreateService", FakeManager.breakOff());
-        FakeManager alive = unix("b").answer("CreateService", CREATED);
+        StubHttpManager broken = unix("a").answer("CreateService", StubHttpManager.breakOff());
+        StubHttpManager alive = unix("b").answer("CreateService", CREATED);
 
         assertThat(client(broken.address(), alive.address()).call(CREATE, CreateServiceResponse.getDefaultInstance()))
                 .isEqualTo(CREATED);
@@ -221,9 +221,9 @@ class ControlClientTest {
 
     @Test
     void saysThatTheOutcomeOfAWriteIsUnknown() throws IOException {
-        FakeManager broken = unix("a").answer("CreateService", FakeManager.breakOff());
+        StubHttpManager broken = unix("a").answer("CreateService", StubHttpManager.breakOff());
 
-        assertThatExceptionOfType(CommandFailure.class)
+        assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client(broken.address()).call(CREATE, CreateServiceResponse.getDefaultInstance()))
                 .satisfies(e -> {
                     assertThat(e.exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN);
@@ -236,7 +236,7 @@ class ControlClientTest {
     @Test
     void doesNotTrustAnAnswerThatIsNotHttp() throws IOException {
         String head = "HTTP/1.1 200 OK\r\nContent-Type: application/proto\r\n";
-        FakeManager manager = unix("m").answer("ListServices", raw("SSH-2.0-OpenSSH\r\n"))
+        StubHttpManager manager = unix("m").answer("ListServices", raw("SSH-2.0-OpenSSH\r\n"))
                 .answer("ListServices", raw(head + "Transfer-Encoding: chunked\r\n\r\nxyz\r\n"))
                 .answer("ListServices", raw(head + "Content-Length: 10\r\n\r\nshort"))
                 .answer("ListServices", LISTED);
@@ -247,9 +247,9 @@ class ControlClientTest {
 
     @Test
     void readsAStreamToItsEnd() throws IOException {
-        ServiceProgress first = ServiceProgress.newBuilder().setService(Samples.redis()).setIndex(7).build();
+        ServiceProgress first = ServiceProgress.newBuilder().setService(SampleViews.redis()).setIndex(7).build();
         ServiceProgress second = ServiceProgress.newBuilder().setIndex(8).build();
-        FakeManager manager = tcp().answer("WatchService", FakeManager.stream(List.of(first, second), "{}"));
+        StubHttpManager manager = tcp().answer("WatchService", StubHttpManager.stream(List.of(first, second), "{}"));
         WatchServiceRequest request = WatchServiceRequest.newBuilder().setService("redis").build();
 
         try (MessageStream<ServiceProgress> stream = client(manager.address()).streams().watchService(request, 0)) {
@@ -257,7 +257,7 @@ class ControlClientTest {
             assertThat(stream.next(Duration.ofSeconds(10))).isEqualTo(second);
             assertThat(stream.next(Duration.ofSeconds(10))).isNull();
         }
-        FakeManager.Request sent = manager.requests().getFirst();
+        StubHttpManager.Request sent = manager.requests().getFirst();
         assertThat(sent.headers()).containsEntry("Content-Type", "application/connect+proto")
                 .doesNotContainKey("Connect-Timeout-Ms");
         assertThat(sent.body().toByteArray()).startsWith(0, 0, 0, 0, 7).hasSize(12);
@@ -265,11 +265,11 @@ class ControlClientTest {
 
     @Test
     void tellsABrokenStreamFromOneThatEndsWithAnError() throws IOException {
-        FakeManager manager = unix("m").answer("WatchService", FakeManager.stream(List.of(), ""))
+        StubHttpManager manager = unix("m").answer("WatchService", StubHttpManager.stream(List.of(), ""))
                 .answer("WatchService",
-                        FakeManager.stream(List.of(),
+                        StubHttpManager.stream(List.of(),
                                 "{\"error\":{\"code\":\"not_found\",\"message\":\"gone\"},\"metadata\":{\"a\":[\"b\"]}}"))
-                .answer("WatchService", FakeManager.stream(List.of(), "{\"error\":{\"code\":\"unavailable\"}}"))
+                .answer("WatchService", StubHttpManager.stream(List.of(), "{\"error\":{\"code\":\"unavailable\"}}"))
                 .refuse("WatchService", 404, "not_found", "gone too");
 
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> nextOf(manager));
@@ -280,7 +280,7 @@ class ControlClientTest {
 
     @Test
     void doesNotWaitForEverForAMessage() throws IOException {
-        FakeManager manager = unix("m").answer("WatchService", FakeManager.openStream(List.of()));
+        StubHttpManager manager = unix("m").answer("WatchService", StubHttpManager.openStream(List.of()));
 
         try (MessageStream<ServiceProgress> stream =
                 client(manager.address()).streams().watchService(WatchServiceRequest.getDefaultInstance(), 0)) {
@@ -289,7 +289,7 @@ class ControlClientTest {
         }
     }
 
-    private void nextOf(FakeManager manager) throws IOException {
+    private void nextOf(StubHttpManager manager) throws IOException {
         try (MessageStream<ServiceProgress> stream =
                 client(manager.address()).streams().watchService(WatchServiceRequest.getDefaultInstance(), 0)) {
             stream.next(Duration.ofSeconds(10));
@@ -298,11 +298,11 @@ class ControlClientTest {
 
     @Test
     void aLostQuorumIsToldAtOnceInTheManagersWords() throws IOException {
-        FakeManager one = tcp().answer("ListServices", FakeManager.quorumLost("2 of 3 managers are unreachable"));
-        FakeManager two = tcp().answer("ListServices", FakeManager.quorumLost("2 of 3 managers are unreachable"));
+        StubHttpManager one = tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+        StubHttpManager two = tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         long before = time.nanoTime();
 
-        assertThatExceptionOfType(CommandFailure.class)
+        assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client(one.address(), two.address()).call(LIST,
                         ListServicesResponse.getDefaultInstance()))
                 .withMessage("2 of 3 managers are unreachable")
@@ -312,8 +312,8 @@ class ControlClientTest {
 
     @Test
     void aManagerThatIsCutOffDoesNotKeepTheOthersFromAnswering() throws IOException {
-        FakeManager cutOff = tcp().answer("ListServices", FakeManager.quorumLost("2 of 3 managers are unreachable"));
-        FakeManager electing =
+        StubHttpManager cutOff = tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+        StubHttpManager electing =
                 tcp().refuse("ListServices", 503, "unavailable", "no leader").answer("ListServices", LISTED);
 
         assertThat(client(cutOff.address(), electing.address()).call(LIST, ListServicesResponse.getDefaultInstance()))

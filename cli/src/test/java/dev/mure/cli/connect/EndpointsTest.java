@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.cli.context.ClientCredentials;
-import dev.mure.cli.context.Context;
-import dev.mure.cli.context.Contexts;
-import dev.mure.cli.process.CommandFailure;
-import dev.mure.cli.process.Environment;
-import dev.mure.cli.process.Interrupts;
+import dev.mure.cli.context.ClusterContext;
+import dev.mure.cli.context.ContextStore;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.RandomIds;
 import dev.mure.cli.process.Screen;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.cli.testing.FakeTime;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,7 +43,7 @@ class EndpointsTest {
             """;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static List<String> endpoints(List<String> hosts, Map<String, String> variables) {
         return endpoints(hosts, null, variables);
@@ -55,12 +55,12 @@ class EndpointsTest {
     }
 
     /** Nothing of the user who runs the test gets in. */
-    private static Environment environment(Map<String, String> variables) {
+    private static CliEnvironment environment(Map<String, String> variables) {
         PrintStream nowhere = new PrintStream(PrintStream.nullOutputStream());
         Map<String, String> all = new HashMap<>(Map.of("MURE_CONFIG", "/nonexistent"));
         all.putAll(variables);
-        return new Environment(InputStream.nullInputStream(), nowhere, nowhere, all, new FakeTime(), RandomIds.UUIDS,
-                Screen.NONE, Interrupts.NONE);
+        return new CliEnvironment(InputStream.nullInputStream(), nowhere, nowhere, all, new FakeTime(), RandomIds.UUIDS,
+                Screen.NONE, InterruptHooks.NONE);
     }
 
     private static Endpoint parse(String text, String source) {
@@ -69,7 +69,7 @@ class EndpointsTest {
 
     @Test
     void takesFlagsBeforeTheVariable() throws IOException {
-        Path certificate = Files.writeString(folder.resolve("alice.pem"), PEM);
+        Path certificate = Files.writeString(directory.resolve("alice.pem"), PEM);
         assertThat(endpoints(List.of("http://localhost:1,unix:///x", "tcp://b:2"),
                 Map.of("MURE_HOST", "http://127.0.0.1:3", "MURE_CERT", certificate.toString())))
                 .containsExactly("http://localhost:1", "unix:///x", "tcp://b:2");
@@ -79,15 +79,15 @@ class EndpointsTest {
 
     @Test
     void takesContextsInDockersOrder() {
-        Contexts contexts = Contexts.of(environment(Map.of("MURE_CONFIG", folder.toString())));
+        ContextStore contexts = ContextStore.of(environment(Map.of("MURE_CONFIG", directory.toString())));
         for (String name : List.of("a", "b")) {
             contexts.create(
-                    new Context(name, "", List.of("tcp://" + name + ":1"), ClientCredentials.of(PEM, PEM, PEM)));
+                    new ClusterContext(name, "", List.of("tcp://" + name + ":1"), ClientCredentials.of(PEM, PEM, PEM)));
         }
         contexts.use("a");
-        Map<String, String> chosen = Map.of("MURE_CONFIG", folder.toString());
-        Map<String, String> variable = Map.of("MURE_CONFIG", folder.toString(), "MURE_CONTEXT", "b");
-        Map<String, String> host = Map.of("MURE_CONFIG", folder.toString(), "MURE_CONTEXT", "b", "MURE_HOST",
+        Map<String, String> chosen = Map.of("MURE_CONFIG", directory.toString());
+        Map<String, String> variable = Map.of("MURE_CONFIG", directory.toString(), "MURE_CONTEXT", "b");
+        Map<String, String> host = Map.of("MURE_CONFIG", directory.toString(), "MURE_CONTEXT", "b", "MURE_HOST",
                 "unix:///x");
         assertThat(endpoints(List.of(), chosen)).containsExactly("tcp://a:1");
         assertThat(endpoints(List.of(), variable)).containsExactly("tcp://b:1");
@@ -95,32 +95,32 @@ class EndpointsTest {
         assertThat(endpoints(List.of(), "a", host)).containsExactly("tcp://a:1");
         assertThat(endpoints(List.of(), "default", host)).containsExactly("unix:///x");
         assertThat(endpoints(List.of("unix:///y"), host)).containsExactly("unix:///y");
-        assertThatExceptionOfType(WrongUsage.class).isThrownBy(() -> endpoints(List.of("unix:///y"), "a", host))
+        assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> endpoints(List.of("unix:///y"), "a", host))
                 .withMessage("--host and --context both say which managers: give one of them");
-        assertThatExceptionOfType(CommandFailure.class).isThrownBy(() -> endpoints(List.of(), "c", host))
+        assertThatExceptionOfType(CommandException.class).isThrownBy(() -> endpoints(List.of(), "c", host))
                 .withMessage("context \"c\" not found: see 'mure context ls'");
     }
 
     @Test
     void saysWhatTlsNeeds() throws IOException {
-        assertThatExceptionOfType(WrongUsage.class).isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of()))
+        assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of()))
                 .withMessageStartingWith("tcp:// needs a client certificate: set MURE_CERT");
-        assertThatExceptionOfType(WrongUsage.class)
+        assertThatExceptionOfType(UsageErrors.class)
                 .isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of("MURE_CERT", "/no/such")))
                 .withMessage("can't read MURE_CERT /no/such: no such file");
-        Path empty = Files.writeString(folder.resolve("empty"), "");
-        assertThatExceptionOfType(WrongUsage.class)
+        Path empty = Files.writeString(directory.resolve("empty"), "");
+        assertThatExceptionOfType(UsageErrors.class)
                 .isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of("MURE_CERT", empty.toString())))
                 .withMessage("MURE_CERT " + empty + " can't be used: there is no CA certificate in it");
-        assertThatExceptionOfType(CommandFailure.class)
-                .isThrownBy(() -> Endpoints.of(new Context("a", "", List.of("tcp://a:1"), null)))
+        assertThatExceptionOfType(CommandException.class)
+                .isThrownBy(() -> Endpoints.of(new ClusterContext("a", "", List.of("tcp://a:1"), null)))
                 .withMessageStartingWith("context \"a\" has no client certificate, which tcp://a:1 needs");
     }
 
     @Test
     void speaksInClearToThisMachineOnly() {
         for (String elsewhere : List.of("http://a:1", "http://127.evil:1", "http://10.0.0.1:1")) {
-            assertThatExceptionOfType(WrongUsage.class).isThrownBy(() -> parse(elsewhere, "--host"))
+            assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> parse(elsewhere, "--host"))
                     .withMessage("\"" + elsewhere + "\" in --host is clear HTTP, which is for this machine only: use"
                             + " tcp://HOST:PORT with a client certificate");
         }
@@ -140,7 +140,7 @@ class EndpointsTest {
     }
 
     @Test
-    void fallsBackToTheSocketInTheDataFolder() {
+    void fallsBackToTheSocketInTheDataDirectory() {
         assertThat(endpoints(List.of(), Map.of("MURE_DATA_DIR", "/d"))).containsExactly("unix:///d/mure.sock");
         boolean root = "root".equals(System.getProperty("user.name"));
         assertThat(endpoints(List.of(), Map.of("HOME", "/home/me")))
@@ -155,7 +155,7 @@ class EndpointsTest {
         "http://host:0",
         "http://host:65536", "https://host:1", "http://a:b:1", "http://host:1/path"})
     void refusesWhatIsNoAddress(String text) {
-        assertThatExceptionOfType(WrongUsage.class).isThrownBy(() -> parse(text, "MURE_HOST"))
+        assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> parse(text, "MURE_HOST"))
                 .withMessage("invalid address \"" + text + "\" in MURE_HOST: expected unix://PATH or tcp://HOST:PORT");
     }
 

@@ -13,8 +13,8 @@ class LocalManagerTest {
     private Path processes;
 
     private void run(String id, String... commandLine) throws IOException {
-        Path folder = Files.createDirectory(processes.resolve(id));
-        Files.writeString(folder.resolve("cmdline"), String.join("\0", commandLine) + "\0");
+        Path directory = Files.createDirectory(processes.resolve(id));
+        Files.writeString(directory.resolve("cmdline"), String.join("\0", commandLine) + "\0");
     }
 
     @Test

@@ -106,8 +106,8 @@ class DocsTest {
         return List.of(text.strip().split(" +"));
     }
 
-    private static List<Path> below(Path folder) {
-        try (Stream<Path> files = Files.walk(folder)) {
+    private static List<Path> below(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(file -> file.toString().endsWith(".md")).sorted().toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.mure.cli.Mure;
-import dev.mure.cli.testing.FakeManager;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
@@ -31,7 +31,7 @@ class StandardStreamTest extends TestWithManager {
     @ParameterizedTest
     @ValueSource(strings = {"pipe:[4711]", "socket:[4711]", "/dev/pts/3"})
     void whoFollowsEndsWhenItsReaderHasGone(String reader) throws IOException {
-        manager.answer("ReadLogs", FakeManager.openStream(List.of(ReadLogsResponse.newBuilder()
+        manager.answer("ReadLogs", StubHttpManager.openStream(List.of(ReadLogsResponse.newBuilder()
                 .setLog(TaskLogLines.newBuilder().setLog(
                         LogLines.newBuilder().addLines(LogLine.newBuilder().setText(ByteString.copyFromUtf8("one\n")))))
                 .build())));
@@ -55,7 +55,7 @@ class StandardStreamTest extends TestWithManager {
 
     /** Runs a command whose output leads nowhere any more. */
     private ExitCode run(String target, String... arguments) throws IOException {
-        Path descriptor = Files.createSymbolicLink(folder.resolve("descriptor"), Path.of(target));
+        Path descriptor = Files.createSymbolicLink(directory.resolve("descriptor"), Path.of(target));
         OutputStream broken = new OutputStream() {
             @Override
             public void write(int b) throws IOException {
@@ -63,9 +63,9 @@ class StandardStreamTest extends TestWithManager {
             }
         };
         return new Mure(
-                new Environment(InputStream.nullInputStream(), StandardStream.to(broken, descriptor, true, 8192),
+                new CliEnvironment(InputStream.nullInputStream(), StandardStream.to(broken, descriptor, true, 8192),
                         new PrintStream(errors, true, StandardCharsets.UTF_8), Map.of("MURE_HOST", manager.address()),
-                        TimeSource.SYSTEM, () -> "request", Screen.NONE, Interrupts.NONE))
+                        TimeSource.SYSTEM, () -> "request", Screen.NONE, InterruptHooks.NONE))
                 .run(arguments);
     }
 }

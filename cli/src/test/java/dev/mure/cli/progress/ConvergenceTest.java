@@ -1,6 +1,6 @@
 package dev.mure.cli.progress;
 
-import static dev.mure.cli.testing.Samples.progress;
+import static dev.mure.cli.testing.SampleViews.progress;
 import static dev.mure.v1.TaskState.TASK_STATE_COMPLETE;
 import static dev.mure.v1.TaskState.TASK_STATE_FAILED;
 import static dev.mure.v1.TaskState.TASK_STATE_PREPARING;
@@ -12,8 +12,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.progress.Picture.SlotLine;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
@@ -33,53 +33,53 @@ import org.junit.jupiter.api.Test;
 class ConvergenceTest {
     private static final long SECOND = 1_000_000_000L;
 
-    private final Convergence convergence = new Convergence("redis", new Goal.Stable());
+    private final Convergence convergence = new Convergence("redis", new ConvergenceGoal.Stable());
 
-    private static Picture picture(Convergence convergence, long nanos) {
+    private static ProgressSnapshot picture(Convergence convergence, long nanos) {
         return requireNonNull(convergence.picture(nanos));
     }
 
     @Test
     void hasNothingToShowAtFirst() {
         assertThat(convergence.picture(0)).isNull();
-        assertThat(convergence.verdict(0)).isEqualTo(new Verdict.Pending());
+        assertThat(convergence.verdict(0)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
     void showsASlotPerReplica() {
         convergence.observe(
-                progress(1, Samples.running(1, 1),
-                        Samples.task("b", 2, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 1, "")),
+                progress(1, SampleViews.running(1, 1),
+                        SampleViews.task("b", 2, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 1, "")),
                 0);
 
-        assertThat(picture(convergence, 0)).isEqualTo(new Picture("", "overall progress: 1 out of 3 tasks",
+        assertThat(picture(convergence, 0)).isEqualTo(new ProgressSnapshot("", "overall progress: 1 out of 3 tasks",
                 List.of(new SlotLine("1/3", "running", 9, ""), new SlotLine("2/3", "preparing", 6, ""),
                         new SlotLine("3/3", "", 0, "")),
-                List.of(), Optional.empty(), new Picture.NotYet()));
+                List.of(), Optional.empty(), new ProgressSnapshot.NotYet()));
     }
 
     @Test
     void watchesForTheMonitorTimeWhenThereIsNoRollout() {
-        convergence.observe(progress(1, Samples.running(1, 1), Samples.running(2, 1), Samples.running(3, 1)),
+        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
                 7 * SECOND);
 
-        assertThat(picture(convergence, 7 * SECOND).verification()).isEqualTo(new Picture.Waiting(5));
-        assertThat(picture(convergence, 9 * SECOND + 1).verification()).isEqualTo(new Picture.Waiting(3));
-        assertThat(convergence.verdict(12 * SECOND - 1)).isEqualTo(new Verdict.Pending());
-        assertThat(convergence.verdict(12 * SECOND)).isEqualTo(new Verdict.Done());
-        assertThat(picture(convergence, 12 * SECOND).verification()).isEqualTo(new Picture.Converged("redis", ""));
+        assertThat(picture(convergence, 7 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
+        assertThat(picture(convergence, 9 * SECOND + 1).verification()).isEqualTo(new ProgressSnapshot.Waiting(3));
+        assertThat(convergence.verdict(12 * SECOND - 1)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.verdict(12 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(picture(convergence, 12 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 
     @Test
     void followsAJobUntilItsTasksAreDoneHoweverLongTheyTake() {
-        TaskView done = Samples.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "");
-        convergence.observe(jobOfTwo(done, Samples.running(2, 1)), 0);
+        TaskView done = SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "");
+        convergence.observe(jobOfTwo(done, SampleViews.running(2, 1)), 0);
         assertThat(picture(convergence, 0).overall()).isEqualTo("job progress: 1 out of 2 complete");
-        assertThat(convergence.verdict(100_000 * SECOND)).isEqualTo(new Verdict.Pending());
+        assertThat(convergence.verdict(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        convergence.observe(jobOfTwo(done, Samples.task("b", 2, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "")),
+        convergence.observe(jobOfTwo(done, SampleViews.task("b", 2, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "")),
                 0);
-        assertThat(convergence.verdict(0)).isEqualTo(new Verdict.Done());
+        assertThat(convergence.verdict(0)).isEqualTo(new ConvergenceResult.Done());
     }
 
     private static ServiceProgress jobOfTwo(TaskView... tasks) {
@@ -93,57 +93,57 @@ class ConvergenceTest {
     @Test
     void saysWhereAPortDoesNotAnswerAlthoughAllRun() {
         ServiceProgress.Builder progress =
-                progress(1, Samples.running(1, 1), Samples.running(2, 1), Samples.running(3, 1)).toBuilder();
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)).toBuilder();
         String closed = "port 8080 does not answer on n2: python3 (process 4711) has it";
         progress.getServiceBuilder().setTrouble(closed);
         convergence.observe(progress.build(), 0);
-        assertThat(picture(convergence, 6 * SECOND).verification()).isEqualTo(new Picture.Converged("redis", closed));
+        assertThat(picture(convergence, 6 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", closed));
     }
 
     @Test
     void beginsToWatchAnewWhenATaskFails() {
-        TaskView failed = Samples.task("c", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
-        convergence.observe(progress(1, Samples.running(1, 1), Samples.running(2, 1), Samples.running(3, 1)), 0);
-        convergence.observe(progress(1, Samples.running(1, 1), Samples.running(2, 1), failed), SECOND);
+        TaskView failed = SampleViews.task("c", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
+        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)), 0);
+        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), failed), SECOND);
 
-        assertThat(picture(convergence, SECOND).verification()).isEqualTo(new Picture.FailureDetected());
+        assertThat(picture(convergence, SECOND).verification()).isEqualTo(new ProgressSnapshot.FailureDetected());
         assertThat(picture(convergence, SECOND).slots().getLast())
                 .isEqualTo(new SlotLine("3/3", "", 0, "task: non-zero exit (1)"));
-        assertThat(convergence.verdict(10 * SECOND)).isEqualTo(new Verdict.Pending());
+        assertThat(convergence.verdict(10 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        convergence.observe(progress(1, Samples.running(1, 1), Samples.running(2, 1), Samples.running(3, 1)),
+        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
                 10 * SECOND);
-        assertThat(picture(convergence, 10 * SECOND).verification()).isEqualTo(new Picture.Waiting(5));
-        assertThat(convergence.verdict(15 * SECOND)).isEqualTo(new Verdict.Done());
+        assertThat(picture(convergence, 10 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
+        assertThat(convergence.verdict(15 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
     void countsTasksOfAnOlderRevisionThatRunTheSame() {
-        ServiceProgress takenBack = progress(4, Samples.running(1, 4), Samples.running(2, 2), Samples.running(3, 2));
+        ServiceProgress takenBack = progress(4, SampleViews.running(1, 4), SampleViews.running(2, 2), SampleViews.running(3, 2));
         ServiceProgress.Builder equal = takenBack.toBuilder();
         equal.getTasksBuilderList().forEach(view -> view.setUpToDate(true));
         convergence.observe(equal.build(), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
-        assertThat(convergence.verdict(6 * SECOND)).isEqualTo(new Verdict.Done());
+        assertThat(convergence.verdict(6 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
     void doesNotTakeACompletedRolloutForTheEndOfScaling() {
-        Rollout completed = Samples.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed");
-        convergence.observe(progress(2, completed, Samples.running(1, 2), Samples.running(2, 2)), 0);
-        assertThat(convergence.verdict(99 * SECOND)).isEqualTo(new Verdict.Pending());
+        Rollout completed = SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed");
+        convergence.observe(progress(2, completed, SampleViews.running(1, 2), SampleViews.running(2, 2)), 0);
+        assertThat(convergence.verdict(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        convergence.observe(progress(2, completed, Samples.running(1, 2), Samples.running(2, 2), Samples.running(3, 2)),
+        convergence.observe(progress(2, completed, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)),
                 100 * SECOND);
-        assertThat(convergence.verdict(105 * SECOND)).isEqualTo(new Verdict.Done());
+        assertThat(convergence.verdict(105 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
     void leavesOutSlotsThatGo() {
-        TaskView going = Samples.task("d", 4, 1, TASK_STATE_REMOVE, TASK_STATE_RUNNING, 9, "");
+        TaskView going = SampleViews.task("d", 4, 1, TASK_STATE_REMOVE, TASK_STATE_RUNNING, 9, "");
         convergence.observe(
-                progress(1, Samples.running(1, 1), Samples.running(2, 1), going, Samples.running(5, 1)), 0);
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), going, SampleViews.running(5, 1)), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
         assertThat(picture(convergence, 0).slots()).extracting(SlotLine::id).containsExactly("1/3", "2/3", "3/3");
@@ -153,7 +153,7 @@ class ConvergenceTest {
     void tellsErrorsWhole() {
         String error = "no suitable\nnode " + "x".repeat(100);
         convergence.observe(
-                progress(1, Samples.task("a", 1, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 0, error)), 0);
+                progress(1, SampleViews.task("a", 1, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 0, error)), 0);
 
         assertThat(picture(convergence, 0).slots().getFirst().error())
                 .isEqualTo("no suitable node " + "x".repeat(100));
@@ -161,7 +161,7 @@ class ConvergenceTest {
 
     @Test
     void showsOnlyTheSumOfManyTasks() {
-        ServiceProgress few = progress(1, Samples.running(1, 1));
+        ServiceProgress few = progress(1, SampleViews.running(1, 1));
         ServiceView.Builder service = few.getService().toBuilder();
         service.getSpecBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(21));
         convergence.observe(few.toBuilder().setService(service).build(), 0);
@@ -172,19 +172,19 @@ class ConvergenceTest {
 
     @Test
     void doesNotWaitForEverWithoutARollout() {
-        convergence.observe(progress(1, Samples.running(1, 1)), 0);
-        convergence.observe(progress(1, Samples.running(1, 1), Samples.running(2, 1)), 500 * SECOND);
-        convergence.observe(progress(1, Samples.running(1, 1)), 510 * SECOND);
+        convergence.observe(progress(1, SampleViews.running(1, 1)), 0);
+        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1)), 500 * SECOND);
+        convergence.observe(progress(1, SampleViews.running(1, 1)), 510 * SECOND);
 
-        assertThat(convergence.verdict(1100 * SECOND)).isEqualTo(new Verdict.Pending());
-        assertThat(convergence.verdict(1101 * SECOND)).isEqualTo(new Verdict.Stopped(ExitCode.TIMED_OUT,
+        assertThat(convergence.verdict(1100 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.verdict(1101 * SECOND)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
                 "service not stable: 1 out of 3 tasks run, without progress for 10m0s",
                 List.of("see 'mure explain redis'")));
     }
 
     @Test
     void showsGlobalTasksByTheirNodes() {
-        ServiceProgress.Builder global = progress(1, Samples.running(1, 1), Samples.running(2, 1)).toBuilder();
+        ServiceProgress.Builder global = progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1)).toBuilder();
         global.getServiceBuilder().setDesiredTasks(3).getSpecBuilder().setGlobal(GlobalMode.getDefaultInstance());
         global.getTasksBuilder(1).getTaskBuilder().setOnlyNodeId("pcobtxghrhld6p5uq2s6jhyb3");
         convergence.observe(global.build(), 0);
@@ -196,23 +196,23 @@ class ConvergenceTest {
 
     @Test
     void waitsForNoGlobalTaskWhoseNodeIsDown() {
-        ServiceProgress.Builder global = progress(1, Samples.running(1, 1), Samples.running(2, 1)).toBuilder();
+        ServiceProgress.Builder global = progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1)).toBuilder();
         global.getServiceBuilder().setDesiredTasks(2).getSpecBuilder().setGlobal(GlobalMode.getDefaultInstance());
         global.getTasksBuilder(1).setLost(true);
         convergence.observe(global.build(), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
-        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new Verdict.Done());
+        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
     void whatIsOnANodeThatIsDownDoesNotCountAsRunning() {
-        TaskView lost = Samples.running(3, 1).toBuilder().setLost(true).setTrouble("its node is down").build();
-        convergence.observe(progress(1, Samples.running(1, 1), Samples.running(2, 1), lost), 0);
+        TaskView lost = SampleViews.running(3, 1).toBuilder().setLost(true).setTrouble("its node is down").build();
+        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), lost), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 2 out of 3 tasks");
         assertThat(picture(convergence, 0).slots()).contains(new SlotLine("3/3", "", 0, "its node is down"));
-        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new Verdict.Pending());
+        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
@@ -225,13 +225,13 @@ class ConvergenceTest {
                 .setGlobal(GlobalMode.getDefaultInstance());
         convergence.observe(global.build(), 0);
 
-        assertThat(picture(convergence, 5 * SECOND).verification()).isEqualTo(new Picture.Converged("redis",
+        assertThat(picture(convergence, 5 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis",
                 "no task: no node meets the constraint node.labels.disk==sdd"));
     }
 
     @Test
     void tellsACrashLoop() {
-        TaskView.Builder waiting = Samples.task("a", 1, 1, TASK_STATE_READY, TASK_STATE_READY, 0, "").toBuilder();
+        TaskView.Builder waiting = SampleViews.task("a", 1, 1, TASK_STATE_READY, TASK_STATE_READY, 0, "").toBuilder();
         waiting.getTaskBuilder().setRestart(Restart.newBuilder().setInARow(3));
         convergence.observe(progress(1, waiting.build()), 0);
 
@@ -241,23 +241,23 @@ class ConvergenceTest {
 
     @Test
     void tellsAlsoWhoOnlyScaledThatTheUpdateUnderWayWasRolledBack() {
-        convergence.observe(progress(2, Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")), 0);
+        convergence.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")), 0);
         convergence
                 .observe(
-                        progress(1, Samples.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
+                        progress(1, SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
                                 .toBuilder().setToRevision(1).setFailure(RolloutFailure.getDefaultInstance()).build()),
                         0);
 
         assertThat(convergence.verdict(0)).isEqualTo(
-                new Verdict.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed", List.of()));
+                new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed", List.of()));
     }
 
     @Test
     void namesWhatIsWrongWhenItGivesUp() {
-        TaskView waiting = Samples.task("a", 2, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 0, "no suitable node");
-        convergence.observe(progress(1, Samples.running(1, 1), waiting), 0);
+        TaskView waiting = SampleViews.task("a", 2, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 0, "no suitable node");
+        convergence.observe(progress(1, SampleViews.running(1, 1), waiting), 0);
 
-        assertThat(convergence.verdict(601 * SECOND)).isInstanceOfSatisfying(Verdict.Stopped.class,
+        assertThat(convergence.verdict(601 * SECOND)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
                 stopped -> assertThat(stopped.details()).containsExactly("2/3: no suitable node",
                         "see 'mure explain redis'"));
     }
@@ -272,41 +272,41 @@ class ConvergenceTest {
 
     @Test
     void aTaskThatDidWhatItIsThereForIsASuccessHoweverShortItRan() {
-        convergence.observe(job(Samples.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 0, "")), 0);
+        convergence.observe(job(SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 0, "")), 0);
 
-        assertThat(convergence.verdict(0)).isEqualTo(new Verdict.Done());
+        assertThat(convergence.verdict(0)).isEqualTo(new ConvergenceResult.Done());
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
         assertThat(picture(convergence, 0).slots()).containsExactly(new SlotLine("1/1", "complete", 9, ""));
-        assertThat(picture(convergence, 0).verification()).isEqualTo(new Picture.Converged("redis",
+        assertThat(picture(convergence, 0).verification()).isEqualTo(new ProgressSnapshot.Converged("redis",
                 "complete: its tasks have done their work; 'mure service update --force redis' runs them again"));
     }
 
     @Test
     void watchesTheTasksThatStillRunBesideCompletedOnes() {
-        convergence.observe(job(Samples.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 0, ""),
-                Samples.running(2, 1)), 0);
+        convergence.observe(job(SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 0, ""),
+                SampleViews.running(2, 1)), 0);
 
-        assertThat(convergence.verdict(5 * SECOND - 1)).isEqualTo(new Verdict.Pending());
-        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new Verdict.Done());
+        assertThat(convergence.verdict(5 * SECOND - 1)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
     void endsAtOnceWhenNothingWillStartWhatFailed() {
-        TaskView failed = Samples.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
-        convergence.observe(job(failed, Samples.running(2, 1)), 0);
+        TaskView failed = SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
+        convergence.observe(job(failed, SampleViews.running(2, 1)), 0);
 
-        assertThat(convergence.verdict(0)).isEqualTo(new Verdict.Stopped(ExitCode.TIMED_OUT,
+        assertThat(convergence.verdict(0)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
                 "service not stable: 1 out of 2 tasks run, nothing starts the others again",
                 List.of("1/2: task: non-zero exit (1)", "see 'mure explain redis'")));
     }
 
     @Test
     void saysNothingOfAnEarlierRollbackToWhoOnlyScales() {
-        Rollout ended = Samples.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed");
-        convergence.observe(progress(2, ended, Samples.running(1, 2), Samples.running(2, 2), Samples.running(3, 2)), 0);
+        Rollout ended = SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed");
+        convergence.observe(progress(2, ended, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
-        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new Verdict.Done());
-        assertThat(picture(convergence, 5 * SECOND).verification()).isEqualTo(new Picture.Converged("redis", ""));
+        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(picture(convergence, 5 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 }

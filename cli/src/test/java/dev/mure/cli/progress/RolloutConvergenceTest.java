@@ -1,13 +1,13 @@
 package dev.mure.cli.progress;
 
-import static dev.mure.cli.testing.Samples.progress;
+import static dev.mure.cli.testing.SampleViews.progress;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.progress.Picture.SlotLine;
+import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import dev.mure.cli.testing.ExitCodeName;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.Rollout;
@@ -28,16 +28,16 @@ class RolloutConvergenceTest {
     private static final long SECOND = 1_000_000_000L;
     private static final String HINT = "go on with 'mure rollout resume web', go back with 'mure rollout abort web'";
 
-    private final Convergence update = new Convergence("redis", new Goal.Updated(0));
+    private final Convergence update = new Convergence("redis", new ConvergenceGoal.Updated(0));
 
-    private static Picture picture(Convergence convergence, long nanos) {
+    private static ProgressSnapshot picture(Convergence convergence, long nanos) {
         return requireNonNull(convergence.picture(nanos));
     }
 
     @Test
     void countsOnlyTasksOfTheWantedRevision() {
-        Rollout rollout = Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
-        update.observe(progress(2, rollout, Samples.running(1, 2), Samples.running(2, 1), Samples.running(3, 1)), 0);
+        Rollout rollout = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
+        update.observe(progress(2, rollout, SampleViews.running(1, 2), SampleViews.running(2, 1), SampleViews.running(3, 1)), 0);
 
         assertThat(picture(update, 0).overall()).isEqualTo("overall progress: 1 out of 3 tasks");
         assertThat(picture(update, 0).slots()).containsExactly(new SlotLine("1/3", "running", 9, ""),
@@ -47,29 +47,29 @@ class RolloutConvergenceTest {
 
     @Test
     void endsWithTheRolloutWhichWatchedItself() {
-        Rollout updating = Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
+        Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
                 .setWatchUntilClockMillis(1_004_200)
                 .build();
-        TaskView[] tasks = {Samples.running(1, 2), Samples.running(2, 2), Samples.running(3, 2)};
+        TaskView[] tasks = {SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)};
         update.observe(progress(2, updating, tasks), 0);
 
-        assertThat(picture(update, 0).verification()).isEqualTo(new Picture.Waiting(5));
-        assertThat(picture(update, SECOND).verification()).isEqualTo(new Picture.Waiting(4));
-        assertThat(picture(update, 60 * SECOND).verification()).isEqualTo(new Picture.Waiting(1));
-        assertThat(update.verdict(60 * SECOND)).isEqualTo(new Verdict.Pending());
+        assertThat(picture(update, 0).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
+        assertThat(picture(update, SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(4));
+        assertThat(picture(update, 60 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(1));
+        assertThat(update.verdict(60 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        update.observe(progress(2, Samples.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"), tasks),
+        update.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"), tasks),
                 61 * SECOND);
-        assertThat(update.verdict(61 * SECOND)).isEqualTo(new Verdict.Done());
-        assertThat(picture(update, 61 * SECOND).verification()).isEqualTo(new Picture.Converged("redis", ""));
+        assertThat(update.verdict(61 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(picture(update, 61 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 
     @Test
     void waitsForTheRolloutToBegin() {
-        Rollout old = Samples.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "an older one");
-        update.observe(progress(3, old, Samples.running(1, 2), Samples.running(2, 2), Samples.running(3, 2)), 0);
+        Rollout old = SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "an older one");
+        update.observe(progress(3, old, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
 
-        assertThat(update.verdict(99 * SECOND)).isEqualTo(new Verdict.Pending());
+        assertThat(update.verdict(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
@@ -80,22 +80,22 @@ class RolloutConvergenceTest {
         update.observe(nothing.toBuilder().setService(service).build(), 0);
 
         assertThat(picture(update, 0).overall()).isEqualTo("overall progress: 0 out of 0 tasks");
-        assertThat(update.verdict(5 * SECOND)).isEqualTo(new Verdict.Done());
+        assertThat(update.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
     void leavesTheTimeOfARolloutToItsOwnDeadlines() {
-        Rollout updating = Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
-        update.observe(progress(2, updating, Samples.running(1, 1)), 0);
+        Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
+        update.observe(progress(2, updating, SampleViews.running(1, 1)), 0);
 
-        assertThat(update.verdict(100_000 * SECOND)).isEqualTo(new Verdict.Pending());
+        assertThat(update.verdict(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
     void showsWhatBlocksAndHowLongItTakes() {
-        Rollout updating = Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
-        ServiceProgress.Builder blocked = progress(2, updating, Samples.running(1, 1)).toBuilder();
-        blocked.getRolloutBuilder().setEstimate(Samples.seconds(30))
+        Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
+        ServiceProgress.Builder blocked = progress(2, updating, SampleViews.running(1, 1)).toBuilder();
+        blocked.getRolloutBuilder().setEstimate(SampleViews.seconds(30))
                 .addAllWaitingFor(List.of("a\nb", "c", "d", "e", "f", "g", "h"));
         update.observe(blocked.build(), 0);
 
@@ -112,7 +112,7 @@ class RolloutConvergenceTest {
 
     @Test
     void tellsOnlyWhatKeepsARolloutWaitingForAWhile() {
-        Rollout updating = Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
+        Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         ServiceProgress.Builder progress = progress(2, updating).toBuilder();
         progress.getRolloutBuilder().addWaitingFor("redis.1 is starting on h1")
                 .addWaitingFor("delay: 10s left until the next slot");
@@ -129,47 +129,47 @@ class RolloutConvergenceTest {
     @Test
     void saysOnceThatTasksAreWatched() {
         Rollout.Builder updating =
-                Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
+                SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
                         .setWatchUntilClockMillis(1_004_000);
-        TaskView[] tasks = {Samples.running(1, 2), Samples.running(2, 2), Samples.running(3, 2)};
+        TaskView[] tasks = {SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)};
         ServiceProgress.Builder progress = progress(2, updating.build(), tasks).toBuilder();
         progress.getRolloutBuilder().addWaitingFor("monitor: 4s left");
         update.observe(progress.build(), 0);
 
-        assertThat(picture(update, 2 * SECOND).verification()).isEqualTo(new Picture.Waiting(2));
+        assertThat(picture(update, 2 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(2));
         assertThat(picture(update, 2 * SECOND).waitingFor()).isEmpty();
     }
 
     @Test
     void tellsWhatTheLastTaskWaitsForWhileNothingIsWatched() {
-        Rollout updating = Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
+        Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         ServiceProgress.Builder progress =
-                progress(2, updating, Samples.running(1, 2), Samples.running(2, 2), Samples.running(3, 2)).toBuilder();
+                progress(2, updating, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)).toBuilder();
         progress.getRolloutBuilder().addWaitingFor("redis.3 runs on h1, min-healthy: 30s left");
         update.observe(progress.build(), 0);
 
-        assertThat(picture(update, 3 * SECOND).verification()).isEqualTo(new Picture.NotYet());
+        assertThat(picture(update, 3 * SECOND).verification()).isEqualTo(new ProgressSnapshot.NotYet());
         assertThat(picture(update, 3 * SECOND).waitingFor())
                 .containsExactly("redis.3 runs on h1, min-healthy: 27s left");
     }
 
     @Test
     void tellsWhyAnUpdateIsPaused() {
-        update.observe(progress(2, Samples.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "update paused due to x"),
-                Samples.running(1, 1)), 0);
+        update.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "update paused due to x"),
+                SampleViews.running(1, 1)), 0);
 
         assertThat(update.verdict(0)).isEqualTo(
-                new Verdict.Stopped(ExitCode.PAUSED, "service update paused: update paused due to x", List.of()));
+                new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: update paused due to x", List.of()));
     }
 
-    private static Verdict verdict(Goal goal, int currentRevision, Rollout.Builder rollout) {
+    private static ConvergenceResult verdict(ConvergenceGoal goal, int currentRevision, Rollout.Builder rollout) {
         Convergence convergence = new Convergence("web", goal);
         convergence.observe(progress(currentRevision, rollout.setToRevision(currentRevision).build()), 0);
         return convergence.verdict(0);
     }
 
     private static Rollout.Builder paused(RolloutState state, PauseCause cause) {
-        return Samples.rollout(state, "why").toBuilder().setPauseCause(cause);
+        return SampleViews.rollout(state, "why").toBuilder().setPauseCause(cause);
     }
 
     @ParameterizedTest
@@ -189,8 +189,8 @@ class RolloutConvergenceTest {
         Rollout.Builder rollout =
                 paused(RolloutState.valueOf("ROLLOUT_STATE_" + state), PauseCause.valueOf("PAUSE_CAUSE_" + cause));
 
-        assertThat(verdict(new Goal.Updated(2), 2, rollout))
-                .isEqualTo(new Verdict.Stopped(exitCode, message, hint ? List.of(HINT) : List.of()));
+        assertThat(verdict(new ConvergenceGoal.Updated(2), 2, rollout))
+                .isEqualTo(new ConvergenceResult.Stopped(exitCode, message, hint ? List.of(HINT) : List.of()));
     }
 
     @Test
@@ -198,55 +198,55 @@ class RolloutConvergenceTest {
         Rollout.Builder rollout = paused(RolloutState.ROLLOUT_STATE_PAUSED, PauseCause.PAUSE_CAUSE_CANARY)
                 .setFailure(RolloutFailure.newBuilder().setSlot(1).setError("x"));
 
-        assertThat(verdict(new Goal.Updated(2), 2, rollout))
-                .isEqualTo(new Verdict.Stopped(ExitCode.PAUSED, "service update paused: why", List.of(HINT)));
+        assertThat(verdict(new ConvergenceGoal.Updated(2), 2, rollout))
+                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: why", List.of(HINT)));
     }
 
     @Test
     void takesTheEndOfARollbackForWhatWasAskedFor() {
-        Rollout.Builder back = Samples.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
+        Rollout.Builder back = SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
                 .toBuilder().setFromRevision(2);
-        Verdict rolledBack =
-                new Verdict.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed", List.of());
+        ConvergenceResult rolledBack =
+                new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed", List.of());
 
-        assertThat(verdict(new Goal.TakenBack(1), 1, back)).isEqualTo(new Verdict.Done());
-        assertThat(verdict(new Goal.Updated(2), 1, back)).isEqualTo(rolledBack);
-        assertThat(verdict(new Goal.RolloutOver(), 1, back)).isEqualTo(new Verdict.Done());
-        assertThat(verdict(new Goal.RolloutOver(), 1,
+        assertThat(verdict(new ConvergenceGoal.TakenBack(1), 1, back)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(verdict(new ConvergenceGoal.Updated(2), 1, back)).isEqualTo(rolledBack);
+        assertThat(verdict(new ConvergenceGoal.RolloutOver(), 1, back)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(verdict(new ConvergenceGoal.RolloutOver(), 1,
                 back.setFailure(RolloutFailure.newBuilder().setSlot(2).setError("task: non-zero exit (1)"))))
-                .isEqualTo(new Verdict.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
+                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
                         List.of("redis.2: task: non-zero exit (1)")));
     }
 
     @Test
     void seesThatAWatchedUpdateWasRolledBack() {
-        Convergence watch = new Convergence("redis", new Goal.RolloutOver());
-        watch.observe(progress(2, Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")), 0);
+        Convergence watch = new Convergence("redis", new ConvergenceGoal.RolloutOver());
+        watch.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")), 0);
         Rollout.Builder back =
-                Samples.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "manually requested rollback")
+                SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "manually requested rollback")
                         .toBuilder().setFromRevision(2).setToRevision(1);
         watch.observe(progress(1, back.build()), 0);
 
         assertThat(picture(watch, 0).rollback()).isEqualTo("manually requested rollback");
         assertThat(picture(watch, 0).overall()).isEqualTo("overall progress: rolling back update: 0 out of 3 tasks");
-        assertThat(watch.verdict(0)).isEqualTo(new Verdict.Pending());
+        assertThat(watch.verdict(0)).isEqualTo(new ConvergenceResult.Pending());
 
         watch.observe(progress(1, back.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED)
                 .setMessage("rollback completed").build()), 0);
-        assertThat(watch.verdict(0)).isInstanceOfSatisfying(Verdict.Stopped.class,
+        assertThat(watch.verdict(0)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
                 stopped -> assertThat(stopped.exitCode()).isEqualTo(ExitCode.ROLLED_BACK));
         assertThat(picture(watch, 0).verification())
-                .isEqualTo(new Picture.Converged("redis", "rollback: rollback completed"));
+                .isEqualTo(new ProgressSnapshot.Converged("redis", "rollback: rollback completed"));
     }
 
     @Test
     void endsWhenAnotherUpdateTakesThePlace() {
-        assertThat(verdict(new Goal.Updated(2), 3,
-                Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
-                .isEqualTo(new Verdict.Stopped(ExitCode.FAILURE,
+        assertThat(verdict(new ConvergenceGoal.Updated(2), 3,
+                SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
+                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.FAILURE,
                         "service update replaced: revision 3 was asked for in the meantime", List.of()));
-        assertThat(verdict(new Goal.RolloutOver(), 3,
-                Samples.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
-                .isEqualTo(new Verdict.Pending());
+        assertThat(verdict(new ConvergenceGoal.RolloutOver(), 3,
+                SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
+                .isEqualTo(new ConvergenceResult.Pending());
     }
 }

@@ -1,13 +1,13 @@
 package dev.mure.cli.progress;
 
-import static dev.mure.cli.testing.Samples.progress;
+import static dev.mure.cli.testing.SampleViews.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.v1.RolloutState;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class ServiceFollowerTest {
     private final FakeTime time = new FakeTime();
-    private final List<Picture> shown = new ArrayList<>();
+    private final List<ProgressSnapshot> shown = new ArrayList<>();
 
     /** Gives events one after another; afterwards only time goes on. */
     private final class Script implements ProgressSource {
@@ -43,51 +43,51 @@ class ServiceFollowerTest {
         public void close() {}
     }
 
-    private void follow(Goal goal, ProgressSource.Event... events) {
+    private void follow(ConvergenceGoal goal, ProgressSource.Event... events) {
         new ServiceFollower(new Script(events), new Convergence("redis", goal), shown::add, time).follow();
     }
 
     @Test
     void followsANewServiceUntilItsTasksAreStable() {
-        follow(new Goal.Stable(), new ProgressSource.Changed(progress(1)),
+        follow(new ConvergenceGoal.Stable(), new ProgressSource.Changed(progress(1)),
                 new ProgressSource.Changed(
-                        progress(1, Samples.running(1, 1), Samples.running(2, 1), Samples.running(3, 1))));
+                        progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1))));
 
         assertThat(time.elapsed()).isEqualTo(Duration.ofSeconds(5));
-        assertThat(shown).extracting(Picture::verification).containsSubsequence(new Picture.NotYet(),
-                new Picture.Waiting(5),
-                new Picture.Waiting(4), new Picture.Waiting(3), new Picture.Waiting(2), new Picture.Waiting(1),
-                new Picture.Converged("redis", ""));
+        assertThat(shown).extracting(ProgressSnapshot::verification).containsSubsequence(new ProgressSnapshot.NotYet(),
+                new ProgressSnapshot.Waiting(5),
+                new ProgressSnapshot.Waiting(4), new ProgressSnapshot.Waiting(3), new ProgressSnapshot.Waiting(2), new ProgressSnapshot.Waiting(1),
+                new ProgressSnapshot.Converged("redis", ""));
     }
 
     @Test
     void endsAtOnceWhenTheRolloutIsOver() {
-        follow(new Goal.Updated(0),
+        follow(new ConvergenceGoal.Updated(0),
                 new ProgressSource.Changed(
-                        progress(2, Samples.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"),
-                                Samples.running(1, 2), Samples.running(2, 2), Samples.running(3, 2))));
+                        progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"),
+                                SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2))));
 
         assertThat(time.elapsed()).isZero();
     }
 
     @Test
     void failsWhenTheUpdateIsPaused() {
-        assertThatExceptionOfType(RolloutStopped.class)
-                .isThrownBy(() -> follow(new Goal.Updated(0),
+        assertThatExceptionOfType(RolloutStoppedErrors.class)
+                .isThrownBy(() -> follow(new ConvergenceGoal.Updated(0),
                         new ProgressSource.Changed(
-                                progress(2, Samples.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "why")))))
+                                progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "why")))))
                 .withMessage("service update paused: why");
         assertThat(shown).hasSize(1);
     }
 
     @Test
     void failsWhenTheServiceIsGoneOrTheManagersAre() {
-        assertThatExceptionOfType(CommandFailure.class)
-                .isThrownBy(() -> follow(new Goal.Updated(0), new ProgressSource.Removed()))
+        assertThatExceptionOfType(CommandException.class)
+                .isThrownBy(() -> follow(new ConvergenceGoal.Updated(0), new ProgressSource.Removed()))
                 .withMessage("the service was removed");
-        CommandFailure lost = new CommandFailure(ExitCode.UNREACHABLE, "lost");
-        assertThatExceptionOfType(CommandFailure.class)
-                .isThrownBy(() -> follow(new Goal.Updated(0), new ProgressSource.Failed(lost)))
+        CommandException lost = new CommandException(ExitCode.UNREACHABLE, "lost");
+        assertThatExceptionOfType(CommandException.class)
+                .isThrownBy(() -> follow(new ConvergenceGoal.Updated(0), new ProgressSource.Failed(lost)))
                 .isSameAs(lost);
     }
 }

@@ -10,7 +10,7 @@ public final class FakeTime implements TimeSource {
 
     @Override
     public synchronized Instant now() {
-        return Samples.NOW.plusNanos(nanos);
+        return SampleViews.NOW.plusNanos(nanos);
     }
 
     @Override

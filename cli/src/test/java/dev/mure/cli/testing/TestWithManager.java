@@ -10,12 +10,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** A test of whole commands against one manager. */
 public abstract class TestWithManager {
     @TempDir
-    protected Path folder;
-    protected FakeManager manager;
+    protected Path directory;
+    protected StubHttpManager manager;
 
     @BeforeEach
     final void startManager() throws IOException {
-        manager = FakeManager.onUnixSocket(folder.resolve("mure.sock"));
+        manager = StubHttpManager.onUnixSocket(directory.resolve("mure.sock"));
     }
 
     @AfterEach
@@ -24,7 +24,7 @@ public abstract class TestWithManager {
     }
 
     /** Runs {@code mure}. */
-    protected Run mure(String... arguments) {
-        return Run.of(manager, arguments);
+    protected CliRun mure(String... arguments) {
+        return CliRun.of(manager, arguments);
     }
 }

@@ -16,9 +16,9 @@ import java.util.Optional;
 public final class BackupReader {
 
     private final Path file;
-    private final Layout.Preamble preamble;
+    private final BackupFormat.Preamble preamble;
 
-    private BackupReader(Path file, Layout.Preamble preamble) {
+    private BackupReader(Path file, BackupFormat.Preamble preamble) {
         this.file = file;
         this.preamble = preamble;
     }
@@ -31,12 +31,12 @@ public final class BackupReader {
      */
     public static BackupReader open(Path file) throws IOException {
         long size = Files.size(file);
-        MessageDigest sha256 = Layout.sha256();
-        try (InputStream raw = new BufferedInputStream(Files.newInputStream(file), Layout.CHUNK_BYTES)) {
+        MessageDigest sha256 = BackupFormat.sha256();
+        try (InputStream raw = new BufferedInputStream(Files.newInputStream(file), BackupFormat.CHUNK_BYTES)) {
             DigestInputStream digested = new DigestInputStream(raw, sha256);
-            Layout.Preamble preamble = Layout.readPreamble(new DataInputStream(digested));
-            long left = size - preamble.bytes().size() - Layout.CHECKSUM_BYTES;
-            byte[] buffer = new byte[Layout.CHUNK_BYTES];
+            BackupFormat.Preamble preamble = BackupFormat.readPreamble(new DataInputStream(digested));
+            long left = size - preamble.bytes().size() - BackupFormat.CHECKSUM_BYTES;
+            byte[] buffer = new byte[BackupFormat.CHUNK_BYTES];
             while (left > 0) {
                 int count = digested.read(buffer, 0, (int) Math.min(left, buffer.length));
                 if (count < 0) {
@@ -44,7 +44,7 @@ public final class BackupReader {
                 }
                 left -= count;
             }
-            if (left != 0 || !MessageDigest.isEqual(raw.readNBytes(Layout.CHECKSUM_BYTES), sha256.digest())) {
+            if (left != 0 || !MessageDigest.isEqual(raw.readNBytes(BackupFormat.CHECKSUM_BYTES), sha256.digest())) {
                 throw new UnreadableBackupException("is damaged or cut off: its checksum is wrong");
             }
             if (preamble.header().hasSeal() && !ChunkCodec.Sealed.acceptable(preamble.header().getSeal())) {
@@ -101,7 +101,7 @@ public final class BackupReader {
 
     private InputStream content(ChunkCodec codec) throws IOException {
         DataInputStream in =
-                new DataInputStream(new BufferedInputStream(Files.newInputStream(file), Layout.CHUNK_BYTES));
+                new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BackupFormat.CHUNK_BYTES));
         try {
             in.skipNBytes(preamble.bytes().size());
             return new ChunkStream(in, codec);

@@ -30,20 +30,20 @@ public final class BackupWriter implements Closeable {
     private final Path file;
     private final Path temporary;
     private final FileChannel channel;
-    private final MessageDigest sha256 = Layout.sha256();
+    private final MessageDigest sha256 = BackupFormat.sha256();
     private final OutputStream raw;
     private final DataOutputStream out;
     private final ChunkCodec codec;
-    private final byte[] chunk = new byte[Layout.CHUNK_BYTES];
+    private final byte[] chunk = new byte[BackupFormat.CHUNK_BYTES];
     private int filled;
     private volatile boolean published;
 
-    private BackupWriter(Path file, Path temporary, Layout.Preamble preamble, ChunkCodec codec) throws IOException {
+    private BackupWriter(Path file, Path temporary, BackupFormat.Preamble preamble, ChunkCodec codec) throws IOException {
         this.file = file;
         this.temporary = temporary;
         this.codec = codec;
         channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
-        raw = new BufferedOutputStream(Channels.newOutputStream(channel), Layout.CHUNK_BYTES);
+        raw = new BufferedOutputStream(Channels.newOutputStream(channel), BackupFormat.CHUNK_BYTES);
         out = new DataOutputStream(new DigestOutputStream(raw, sha256));
         preamble.bytes().writeTo(out);
     }
@@ -65,14 +65,14 @@ public final class BackupWriter implements Closeable {
     static BackupWriter begin(Path file, BackupHeader header, Optional<Passphrase> passphrase, BackupSeal seal)
             throws IOException {
         Path absolute = file.toAbsolutePath();
-        Path folder = Objects.requireNonNull(absolute.getParent(), "a file has a folder");
+        Path directory = Objects.requireNonNull(absolute.getParent(), "a file has a folder");
         BackupHeader.Builder full = header.toBuilder().clearSeal();
         passphrase.ifPresent(_ -> full.setSeal(seal));
-        Layout.Preamble preamble = Layout.preamble(full.build());
+        BackupFormat.Preamble preamble = BackupFormat.preamble(full.build());
         ChunkCodec codec = passphrase.<ChunkCodec>map(
                 given -> new ChunkCodec.Sealed(given.key(preamble.header().getSeal()), preamble))
                 .orElseGet(ChunkCodec.Clear::new);
-        Path temporary = Files.createTempFile(folder, "." + absolute.getFileName() + ".", ".tmp",
+        Path temporary = Files.createTempFile(directory, "." + absolute.getFileName() + ".", ".tmp",
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
             return new BackupWriter(absolute, temporary, preamble, codec);
@@ -106,15 +106,15 @@ public final class BackupWriter implements Closeable {
         channel.close();
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         published = true;
-        try (FileChannel folder = FileChannel.open(Objects.requireNonNull(file.getParent(), "a file has a folder"),
+        try (FileChannel directory = FileChannel.open(Objects.requireNonNull(file.getParent(), "a file has a folder"),
                 StandardOpenOption.READ)) {
-            folder.force(true);
+            directory.force(true);
         }
     }
 
     private void flushChunk(boolean last) throws IOException {
         byte[] sealed = codec.seal(chunk, filled, last);
-        out.writeInt(last ? sealed.length | Layout.LAST : sealed.length);
+        out.writeInt(last ? sealed.length | BackupFormat.LAST : sealed.length);
         out.write(sealed);
         filled = 0;
     }

@@ -67,9 +67,9 @@ sealed interface ChunkCodec {
         private final byte[] preamble;
         private long next;
 
-        Sealed(byte[] key, Layout.Preamble preamble) {
+        Sealed(byte[] key, BackupFormat.Preamble preamble) {
             this.key = new SecretKeySpec(key, "AES");
-            this.preamble = Layout.sha256().digest(preamble.bytes().toByteArray());
+            this.preamble = BackupFormat.sha256().digest(preamble.bytes().toByteArray());
         }
 
         /** The parameters for a new file. */

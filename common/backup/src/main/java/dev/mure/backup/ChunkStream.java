@@ -49,9 +49,9 @@ final class ChunkStream extends InputStream {
     private void next() throws IOException {
         try {
             int prefix = in.readInt();
-            int length = prefix & ~Layout.LAST;
-            last = (prefix & Layout.LAST) != 0;
-            if (length > Layout.CHUNK_BYTES + codec.overhead()) {
+            int length = prefix & ~BackupFormat.LAST;
+            last = (prefix & BackupFormat.LAST) != 0;
+            if (length > BackupFormat.CHUNK_BYTES + codec.overhead()) {
                 throw new UnreadableBackupException("is damaged: a chunk can't have " + length + " bytes");
             }
             byte[] chunk = new byte[length];
@@ -59,7 +59,7 @@ final class ChunkStream extends InputStream {
             content = codec.open(chunk, last).orElseThrow(this::notOpened);
             at = 0;
             any = true;
-            if (last && in.readNBytes(Layout.CHECKSUM_BYTES + 1).length != Layout.CHECKSUM_BYTES) {
+            if (last && in.readNBytes(BackupFormat.CHECKSUM_BYTES + 1).length != BackupFormat.CHECKSUM_BYTES) {
                 throw new UnreadableBackupException("is damaged: its last chunk is not at its end");
             }
         } catch (EOFException e) {

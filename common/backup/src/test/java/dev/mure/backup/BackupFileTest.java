@@ -158,9 +158,9 @@ class BackupFileTest {
         BackupHeader greedy = HEADER.toBuilder()
                 .setSeal(ChunkCodec.Sealed.freshSeal(new SecureRandom()).toBuilder().setMemoryKib(1 << 24))
                 .build();
-        byte[] head = Layout.preamble(greedy).bytes().toByteArray();
+        byte[] head = BackupFormat.preamble(greedy).bytes().toByteArray();
         Path file = dir.resolve("greedy");
-        Files.write(file, concat(head, Layout.sha256().digest(head)));
+        Files.write(file, concat(head, BackupFormat.sha256().digest(head)));
         assertThatThrownBy(() -> BackupReader.open(file)).hasMessageContaining("does not know");
     }
 
@@ -170,7 +170,7 @@ class BackupFileTest {
 
     private static byte[] readForged(Path file, byte[]... parts) throws IOException {
         byte[] before = concat(parts);
-        Files.write(file, concat(before, Layout.sha256().digest(before)));
+        Files.write(file, concat(before, BackupFormat.sha256().digest(before)));
         return read(BackupReader.open(file), Optional.of(RIGHT));
     }
 

@@ -9,7 +9,7 @@ public final class ComposeException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /** One error. */
-    record Entry(Place place, String text) {}
+    record Entry(SourceLocation place, String text) {}
 
     private final transient List<Entry> entries;
     private final boolean fatal;
@@ -26,7 +26,7 @@ public final class ComposeException extends RuntimeException {
         return entries.stream()
                 .sorted(Comparator.comparing((Entry entry) -> entry.place().file())
                         .thenComparingInt(entry -> entry.place().line()))
-                .map(entry -> Wording.oneLine(entry.place().says(entry.text()))).distinct().toList();
+                .map(entry -> InputQuoting.oneLine(entry.place().says(entry.text()))).distinct().toList();
     }
 
     @Override

@@ -40,44 +40,44 @@ public final class ComposeProject {
      * @param interpolate if not, variables stay as they are, which is good for {@link #config} only
      */
     public record Input(List<String> files, InputStream standardInput, Map<String, String> environment,
-            Path workingFolder,
+            Path workingDirectory,
             List<String> envFiles, List<String> profiles, boolean interpolate) {}
 
     /** Of reading the files; the document lacks the keys that have them. */
-    private final Errors errors;
-    private final Loader loader;
+    private final ErrorCollector errors;
+    private final ComposeLoader loader;
     /** By the name of the stack. */
-    private final Map<String, ProblemPlaces> places = new HashMap<>();
-    private final Source source;
-    private final Value document;
+    private final Map<String, ProblemLocator> places = new HashMap<>();
+    private final ReadContext source;
+    private final YamlValue document;
     /** With the services of all profiles. */
-    private final Value whole;
+    private final YamlValue whole;
 
-    private ComposeProject(Input input, Errors errors) {
+    private ComposeProject(Input input, ErrorCollector errors) {
         this.errors = errors;
-        loader = new Loader(errors);
-        Path folder = input.workingFolder().toAbsolutePath().normalize();
-        Source shell =
-                new Source(folder, name -> Optional.ofNullable(input.environment().get(name)), input.interpolate(),
-                        new Disk(folder, new Budget()), new Warnings());
-        List<Value> documents = input.files().stream().flatMap(file -> documents(file, input, shell).stream()).toList();
+        loader = new ComposeLoader(errors);
+        Path directory = input.workingDirectory().toAbsolutePath().normalize();
+        ReadContext shell =
+                new ReadContext(directory, name -> Optional.ofNullable(input.environment().get(name)), input.interpolate(),
+                        new ComposeFileSystem(directory, new ExpansionBudget()), new WarningCollector());
+        List<YamlValue> documents = input.files().stream().flatMap(file -> documents(file, input, shell).stream()).toList();
         String first = input.files().getFirst();
         // What a shell makes of <(command) has no folder to speak of.
-        boolean piped = first.equals(STANDARD_INPUT) || !Files.isRegularFile(shell.path(Value.of(first)));
-        source = Loader.withVariables(piped ? shell : shell.beside(shell.path(Value.of(first))),
-                input.envFiles().stream().map(file -> Value.of(shell.path(Value.of(file)).toString())).toList());
-        Value merged = loader.merge(documents, source);
+        boolean piped = first.equals(STANDARD_INPUT) || !Files.isRegularFile(shell.path(YamlValue.of(first)));
+        source = ComposeLoader.withVariables(piped ? shell : shell.beside(shell.path(YamlValue.of(first))),
+                input.envFiles().stream().map(file -> YamlValue.of(shell.path(YamlValue.of(file)).toString())).toList());
+        YamlValue merged = loader.merge(documents, source);
         if (merged.get(SERVICES).entries().isEmpty()) {
-            throw new Place(shown(first), 0).fault("has no services: list them under the top-level key services");
+            throw new SourceLocation(shown(first), 0).fault("has no services: list them under the top-level key services");
         }
-        Loader.KEYS.warn(merged, source.warnings());
+        ComposeLoader.KEYS.warn(merged, source.warnings());
         whole = merged;
         document = merged.with(SERVICES, services(merged.get(SERVICES), input.profiles()));
     }
 
     /** Reads the files. Errors after which reading can go on are thrown by the methods that use the result, together with their own. */
     public static ComposeProject load(Input input) {
-        Errors errors = new Errors();
+        ErrorCollector errors = new ErrorCollector();
         ComposeProject project;
         try {
             project = new ComposeProject(input, errors);
@@ -98,21 +98,21 @@ public final class ComposeProject {
 
     /** All files as one, in long form, which means the same in any folder. The content of secrets is not in it. */
     public String config() {
-        Errors found = errors.copy();
+        ErrorCollector found = errors.copy();
         if (source.interpolates()) {
             StackSpec _ = reader(ANY_NAME, found).read(_ -> ByteString.EMPTY);
         }
         found.throwIfAny();
-        Value services = document.get(SERVICES).mapEntries((_, service) -> ServiceKeys.KEYS
-                .ordered(service.withAny("depends_on", Forms.listedIfBare(service.get("depends_on")))));
-        Value all = Loader.KEYS.ordered(document.with(SERVICES, services));
+        YamlValue services = document.get(SERVICES).mapEntries((_, service) -> ServiceKeys.KEYS
+                .ordered(service.withAny("depends_on", CommonSyntaxes.listedIfBare(service.get("depends_on")))));
+        YamlValue all = ComposeLoader.KEYS.ordered(document.with(SERVICES, services));
         return YamlWriter.write(source.interpolates() ? Interpolation.escaped(all) : withOpenKeys(all));
     }
 
-    private static Value withOpenKeys(Value value) {
+    private static YamlValue withOpenKeys(YamlValue value) {
         return value.isMapping()
                 ? value.mapEntries((key, part) -> withOpenKeys(
-                        key.equals("labels") || key.equals("environment") ? Forms.listedIfOpen(part) : part))
+                        key.equals("labels") || key.equals("environment") ? CommonSyntaxes.listedIfOpen(part) : part))
                 : value;
     }
 
@@ -124,7 +124,7 @@ public final class ComposeProject {
     /** The same with other checks than the managers'. */
     StackSpec stack(String name, BiConsumer<StackReader, StackSpec> checks) {
         StackReader reader = reader(name, errors.copy());
-        StackSpec stack = reader.read(file -> TaskFiles.content(file, loader.sourceOf(file, source)));
+        StackSpec stack = reader.read(file -> SecretAndConfigKeys.content(file, loader.sourceOf(file, source)));
         checks.accept(reader, stack);
         reader.errors().throwIfAny();
         return stack;
@@ -140,7 +140,7 @@ public final class ComposeProject {
 
     /** The whole names of the services that are in no active profile. */
     public List<String> inactiveServices(String stack) {
-        Namespace namespace = new Namespace(stack, whole, source.warnings());
+        StackNamespace namespace = new StackNamespace(stack, whole, source.warnings());
         return whole.get(SERVICES).entries().keySet().stream().filter(key -> !document.get(SERVICES).has(key))
                 .map(namespace::serviceName).toList();
     }
@@ -157,52 +157,52 @@ public final class ComposeProject {
             return message;
         }
         boolean port = about.group("port") != null;
-        Place place =
-                places.computeIfAbsent(stack, _ -> new ProblemPlaces(new Namespace(stack, document, new Warnings())))
+        SourceLocation place =
+                places.computeIfAbsent(stack, _ -> new ProblemLocator(new StackNamespace(stack, document, new WarningCollector())))
                         .of(new SpecProblem.Location(SpecProblem.Kind.SERVICE, about.group("name"),
                                 port ? "endpoint.ports" : "",
                                 Objects.requireNonNullElse(about.group("number"), "")));
-        if (place.equals(Place.NONE)) {
+        if (place.equals(SourceLocation.NONE)) {
             return message;
         }
-        return Wording
+        return InputQuoting
                 .oneLine(port ? place.says(message.substring(about.end())) : place.fileAndLine() + ": " + message);
     }
 
-    private List<Value> documents(String file, Input input, Source shell) {
+    private List<YamlValue> documents(String file, Input input, ReadContext shell) {
         return file.equals(STANDARD_INPUT)
-                ? YamlReader.read(shown(file), shell.disk().text(input.standardInput(), shown(file), Place.NONE),
+                ? YamlReader.read(shown(file), shell.disk().text(input.standardInput(), shown(file), SourceLocation.NONE),
                         shell.budget())
-                : loader.documents(Value.of(file), shell);
+                : loader.documents(YamlValue.of(file), shell);
     }
 
     private static String shown(String file) {
         return file.equals(STANDARD_INPUT) ? "standard input" : file;
     }
 
-    private Value services(Value all, List<String> given) {
+    private YamlValue services(YamlValue all, List<String> given) {
         Set<String> known = all.parts().stream().flatMap(service -> service.get("profiles").texts().stream())
                 .collect(Collectors.toCollection(TreeSet::new));
         for (String profile : given) {
             if (!known.contains(profile) && !profile.equals("*")) {
-                source.warnings().add(all.place(), "none has the profile " + Wording.quoted(profile) + ": "
-                        + Wording.advice(profile, known, "leave it out"));
+                source.warnings().add(all.place(), "none has the profile " + InputQuoting.quoted(profile) + ": "
+                        + InputQuoting.advice(profile, known, "leave it out"));
             }
         }
         List<String> profiles = given.isEmpty()
                 ? Stream.of(source.variable("COMPOSE_PROFILES").orElse("").split(",")).map(String::strip).toList()
                 : given;
-        Value active = Dependencies.active(all, Set.copyOf(profiles), source, errors);
+        YamlValue active = ServiceDependencies.active(all, Set.copyOf(profiles), source, errors);
         if (active.entries().isEmpty()) {
             throw all.fault("all are turned off: add --profile " + known.iterator().next());
         }
         return source.interpolates()
                 ? active.mapEntries((_, service) -> errors
-                        .attempt(() -> Environment.resolved(service, loader.sourceOf(service, source))).orElse(service))
+                        .attempt(() -> EnvironmentKeys.resolved(service, loader.sourceOf(service, source))).orElse(service))
                 : active;
     }
 
-    private StackReader reader(String name, Errors found) {
-        return new StackReader(new Namespace(name, document, source.warnings()), found);
+    private StackReader reader(String name, ErrorCollector found) {
+        return new StackReader(new StackNamespace(name, document, source.warnings()), found);
     }
 }

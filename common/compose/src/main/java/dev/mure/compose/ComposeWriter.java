@@ -24,38 +24,38 @@ public final class ComposeWriter {
     public static String write(StackSpec stack) {
         Declarations declarations = new Declarations(stack.getName());
         stack.getNetworksList().forEach(network -> declarations.own(NETWORKS, network.getName(), network(network)));
-        stack.getConfigsList().forEach(config -> declarations.own(TaskFiles.CONFIGS, config.getName(), config(config)));
+        stack.getConfigsList().forEach(config -> declarations.own(SecretAndConfigKeys.CONFIGS, config.getName(), config(config)));
         Map<String, String> keys = new HashMap<>();
         stack.getServicesList().stream().map(service -> service.getSpec().getName())
                 .forEach(name -> keys.put(name, declarations.key(SERVICES, name)));
         for (StackService service : stack.getServicesList()) {
             String key = declarations.key(SERVICES, service.getSpec().getName());
             // One that it depended on may have been removed by hand.
-            Value awaited = Value.of(service.getDependsOnList().stream()
-                    .flatMap(name -> Stream.ofNullable(keys.get(name))).map(Value::of).toList());
+            YamlValue awaited = YamlValue.of(service.getDependsOnList().stream()
+                    .flatMap(name -> Stream.ofNullable(keys.get(name))).map(YamlValue::of).toList());
             declarations.put(SERVICES, key, ServiceKeys.KEYS.ordered(
                     new ServiceWriter(key, service.getSpec(), declarations).write().withAny("depends_on", awaited)));
         }
-        Value document = declarations.namespace().document();
-        if (document.get(NETWORKS).get(Networks.DEFAULT).parts().isEmpty()) {
-            document = document.withAny(NETWORKS, document.get(NETWORKS).without(Networks.DEFAULT));
+        YamlValue document = declarations.namespace().document();
+        if (document.get(NETWORKS).get(NetworkKeys.DEFAULT).parts().isEmpty()) {
+            document = document.withAny(NETWORKS, document.get(NETWORKS).without(NetworkKeys.DEFAULT));
         }
-        return YamlWriter.write(Interpolation.escaped(Loader.KEYS.ordered(document)));
+        return YamlWriter.write(Interpolation.escaped(ComposeLoader.KEYS.ordered(document)));
     }
 
-    private static Value network(StackNetwork network) {
-        Value fields = Networks.DECLARATION.write(network);
+    private static YamlValue network(StackNetwork network) {
+        YamlValue fields = NetworkKeys.DECLARATION.write(network);
         String subnet = network.getNetwork().getSubnet();
         return subnet.isEmpty()
                 ? fields
-                : fields.with("ipam", Value.of(List.of(Value.of(subnet).orUnder("subnet"))).orUnder("config"));
+                : fields.with("ipam", YamlValue.of(List.of(YamlValue.of(subnet).orUnder("subnet"))).orUnder("config"));
     }
 
-    private static Value config(StackFile config) {
-        Value fields = TaskFiles.CONFIG.write(config);
+    private static YamlValue config(StackFile config) {
+        YamlValue fields = SecretAndConfigKeys.CONFIG.write(config);
         String text = config.getData().toStringUtf8();
         return config.getData().isValidUtf8() && text.indexOf(0) < 0
                 ? fields.with("content", text)
-                : fields.with(Extension.KEY, Extension.between(config.toBuilder().clearData().build(), config));
+                : fields.with(MureExtension.KEY, MureExtension.between(config.toBuilder().clearData().build(), config));
     }
 }

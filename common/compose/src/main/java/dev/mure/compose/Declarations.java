@@ -11,7 +11,7 @@ final class Declarations {
 
     private final String stack;
     private final Map<Name, String> keys = new HashMap<>();
-    private final Map<String, Map<String, Value>> sections = new HashMap<>();
+    private final Map<String, Map<String, YamlValue>> sections = new HashMap<>();
 
     Declarations(String stack) {
         this.stack = stack;
@@ -24,7 +24,7 @@ final class Declarations {
             String wanted = name.substring(prefixed ? stack.length() + 1 : 0).replaceAll("[{}]", "")
                     .replaceAll("^\\.|[^\\w.-]", "_");
             String key = wanted;
-            for (int number = 2; section(section).putIfAbsent(key, Value.NOTHING) != null; number++) {
+            for (int number = 2; section(section).putIfAbsent(key, YamlValue.NOTHING) != null; number++) {
                 key = wanted + '-' + number;
             }
             return key;
@@ -32,35 +32,35 @@ final class Declarations {
     }
 
     /** The key of what belongs to the stack. The first declaration of a name holds. */
-    String own(String section, String name, Value declaration) {
+    String own(String section, String name, YamlValue declaration) {
         return declare(section, name,
                 declaration.withAny("labels", declaration.get("labels").without(StackLabel.KEY)));
     }
 
     /** The key of what a service uses, which is external unless it was declared before. */
     String used(String section, String name) {
-        return declare(section, name, Value.NOTHING.asBare(true).orUnder("external"));
+        return declare(section, name, YamlValue.NOTHING.asBare(true).orUnder("external"));
     }
 
-    void put(String section, String key, Value value) {
+    void put(String section, String key, YamlValue value) {
         section(section).put(key, value);
     }
 
     /** What a reader would see now. */
-    Namespace namespace() {
-        Map<String, Value> document = new HashMap<>();
-        sections.forEach((name, entries) -> document.put(name, Value.of(entries)));
-        return new Namespace(stack, Value.of(document), new Warnings());
+    StackNamespace namespace() {
+        Map<String, YamlValue> document = new HashMap<>();
+        sections.forEach((name, entries) -> document.put(name, YamlValue.of(entries)));
+        return new StackNamespace(stack, YamlValue.of(document), new WarningCollector());
     }
 
-    private String declare(String section, String name, Value declaration) {
+    private String declare(String section, String name, YamlValue declaration) {
         String key = key(section, name);
-        Value named = namespace().name(key, declaration).equals(name) ? declaration : declaration.with("name", name);
-        section(section).replace(key, Value.NOTHING, named);
+        YamlValue named = namespace().name(key, declaration).equals(name) ? declaration : declaration.with("name", name);
+        section(section).replace(key, YamlValue.NOTHING, named);
         return key;
     }
 
-    private Map<String, Value> section(String name) {
+    private Map<String, YamlValue> section(String name) {
         return sections.computeIfAbsent(name, _ -> new LinkedHashMap<>());
     }
 }

@@ -14,12 +14,12 @@ final class DotEnv {
 
     private final String text;
     private final Matcher matcher;
-    private final Source source;
+    private final ReadContext source;
     private final Map<String, String> values;
     private int at;
     private int line = 1;
 
-    private DotEnv(String text, Source source, Map<String, String> values) {
+    private DotEnv(String text, ReadContext source, Map<String, String> values) {
         this.values = values;
         this.text = text.replace("\r\n", "\n").replace('\r', '\n');
         this.matcher = NOTHING.matcher(this.text);
@@ -27,16 +27,16 @@ final class DotEnv {
     }
 
     /** Adds to the values of earlier files, which this one may use. */
-    static void read(String file, String text, Source source, Map<String, String> values) {
+    static void read(String file, String text, ReadContext source, Map<String, String> values) {
         DotEnv reader = new DotEnv(text, source, values);
         while (reader.at < reader.text.length()) {
             if (!reader.take(NOTHING)) {
-                reader.entry(new Place(file, reader.line));
+                reader.entry(new SourceLocation(file, reader.line));
             }
         }
     }
 
-    private void entry(Place place) {
+    private void entry(SourceLocation place) {
         source.budget().spend(place, 1, 0);
         if (!take(KEY)) {
             throw place.fault("expected KEY=VALUE");
@@ -59,7 +59,7 @@ final class DotEnv {
         }
     }
 
-    private String quoted(char quote, Place place) {
+    private String quoted(char quote, SourceLocation place) {
         StringBuilder value = new StringBuilder();
         for (int i = at; i < text.length(); i++) {
             char character = text.charAt(i);

@@ -29,7 +29,7 @@ final class FieldValues {
     }
 
     /** What can be set as that field of the message. */
-    static Object read(Value value, FieldDescriptor field, Message.Builder message) {
+    static Object read(YamlValue value, FieldDescriptor field, Message.Builder message) {
         if (SpecDocument.isLabels(field)) {
             return labels(value);
         }
@@ -38,13 +38,13 @@ final class FieldValues {
                 : readOne(value, field, message);
     }
 
-    private static Object readOne(Value value, FieldDescriptor field, Message.Builder message) {
+    private static Object readOne(YamlValue value, FieldDescriptor field, Message.Builder message) {
         return hasFields(field)
-                ? Extension.apply(value, message.newBuilderForField(field)).build()
+                ? MureExtension.apply(value, message.newBuilderForField(field)).build()
                 : scalar(value, field);
     }
 
-    static Object scalar(Value value, FieldDescriptor field) {
+    static Object scalar(YamlValue value, FieldDescriptor field) {
         return switch (field.getJavaType()) {
             case STRING -> value.text();
             case BOOLEAN -> Scalars.truth(value);
@@ -64,47 +64,47 @@ final class FieldValues {
         };
     }
 
-    static Value write(Object held, FieldDescriptor field) {
+    static YamlValue write(Object held, FieldDescriptor field) {
         return switch (held) {
             case List<?> labels when SpecDocument.isLabels(field) -> mapping(labels);
-            case List<?> list -> Value.of(list.stream().map(item -> write(item, field)).toList());
-            case String text -> Value.of(text);
-            case Integer mode when isMode(field) -> Value.NOTHING.asBare('0' + Integer.toOctalString(mode));
-            case Integer count -> Value.NOTHING.asBare(Integer.toUnsignedString(count));
-            case Long cpus when isCpus(field) -> Value.of(CpuAmount.print(cpus));
-            case Long bytes when isSize(field) -> Value.of(Scalars.size(bytes));
-            case Float number -> Value.NOTHING.asBare(DockerText.decimal(number).toPlainString());
-            case EnumValueDescriptor constant -> Value.of(SpecDocument.word(constant));
+            case List<?> list -> YamlValue.of(list.stream().map(item -> write(item, field)).toList());
+            case String text -> YamlValue.of(text);
+            case Integer mode when isMode(field) -> YamlValue.NOTHING.asBare('0' + Integer.toOctalString(mode));
+            case Integer count -> YamlValue.NOTHING.asBare(Integer.toUnsignedString(count));
+            case Long cpus when isCpus(field) -> YamlValue.of(CpuAmount.print(cpus));
+            case Long bytes when isSize(field) -> YamlValue.of(Scalars.size(bytes));
+            case Float number -> YamlValue.NOTHING.asBare(DockerText.decimal(number).toPlainString());
+            case EnumValueDescriptor constant -> YamlValue.of(SpecDocument.word(constant));
             case ByteString bytes ->
-                    Value.of(Base64.getMimeEncoder().encodeToString(bytes.toByteArray()).replace("\r", ""));
-            case Duration duration -> Value.of(GoDuration.print(DockerText.of(duration)));
-            case Share share -> Value.NOTHING.asBare(ShareText.print(share));
-            case Message message -> Extension.between(message.getDefaultInstanceForType(), message);
-            default -> Value.NOTHING.asBare(held);
+                    YamlValue.of(Base64.getMimeEncoder().encodeToString(bytes.toByteArray()).replace("\r", ""));
+            case Duration duration -> YamlValue.of(GoDuration.print(DockerText.of(duration)));
+            case Share share -> YamlValue.NOTHING.asBare(ShareText.print(share));
+            case Message message -> MureExtension.between(message.getDefaultInstanceForType(), message);
+            default -> YamlValue.NOTHING.asBare(held);
         };
     }
 
     /** Sorted by key. */
-    static List<Label> labels(Value mapping) {
+    static List<Label> labels(YamlValue mapping) {
         return new TreeMap<>(mapping.entries()).entrySet().stream()
                 .map(entry -> Label.newBuilder().setKey(entry.getKey()).setValue(entry.getValue().text()).build())
                 .toList();
     }
 
-    static Value mapping(List<?> labels) {
-        Map<String, Value> entries = new LinkedHashMap<>();
+    static YamlValue mapping(List<?> labels) {
+        Map<String, YamlValue> entries = new LinkedHashMap<>();
         labels.stream().map(Label.class::cast)
-                .forEach(label -> entries.put(label.getKey(), Value.of(label.getValue())));
-        return Value.of(entries);
+                .forEach(label -> entries.put(label.getKey(), YamlValue.of(label.getValue())));
+        return YamlValue.of(entries);
     }
 
-    private static EnumValueDescriptor constant(Value value, FieldDescriptor field) {
+    private static EnumValueDescriptor constant(YamlValue value, FieldDescriptor field) {
         List<EnumValueDescriptor> constants = field.getEnumType().getValues().stream().skip(1).toList();
         List<String> words = constants.stream().map(SpecDocument::word).toList();
         return constants.get(words.indexOf(Scalars.word(value, words)));
     }
 
-    private static ByteString bytes(Value value) {
+    private static ByteString bytes(YamlValue value) {
         try {
             return ByteString.copyFrom(Base64.getDecoder().decode(value.text().replaceAll("\\s", "")));
         } catch (IllegalArgumentException e) {

@@ -10,27 +10,27 @@ final class Interpolation {
     private static final Pattern OPERATOR = Pattern.compile(":?[-+?]");
 
     private final String text;
-    private final Place place;
-    private final Source source;
+    private final SourceLocation place;
+    private final ReadContext source;
     private int at;
 
-    private Interpolation(String text, Place place, Source source) {
+    private Interpolation(String text, SourceLocation place, ReadContext source) {
         this.text = text;
         this.place = place;
         this.source = source;
     }
 
-    static String of(String text, Place place, Source source) {
+    static String of(String text, SourceLocation place, ReadContext source) {
         return new Interpolation(text, place, source).read(0, true);
     }
 
-    static Value of(Value document, Source source) {
+    static YamlValue of(YamlValue document, ReadContext source) {
         return document.mapTexts(
                 value -> value.text().contains("$") ? value.as(of(value.text(), value.place(), source)) : value);
     }
 
     /** What is read as the document, whatever variables there are. */
-    static Value escaped(Value document) {
+    static YamlValue escaped(YamlValue document) {
         return document
                 .mapTexts(value -> value.text().contains("$") ? value.as(value.text().replace("$", "$$")) : value);
     }
@@ -41,7 +41,7 @@ final class Interpolation {
      * @param used a default that is not needed asks for nothing
      */
     private String read(int depth, boolean used) {
-        Budget.checkDepth(place, depth);
+        ExpansionBudget.checkDepth(place, depth);
         StringBuilder result = new StringBuilder();
         int braces = 0;
         while (at < text.length() && !(depth > 0 && braces == 0 && text.charAt(at) == '}')) {

@@ -16,7 +16,7 @@ final class Scalars {
 
     private Scalars() {}
 
-    static boolean truth(Value value) {
+    static boolean truth(YamlValue value) {
         return switch (value.text().toLowerCase(Locale.ROOT)) {
             case "true", "yes", "y", "on" -> true;
             case "false", "no", "n", "off", "" -> false;
@@ -24,17 +24,17 @@ final class Scalars {
         };
     }
 
-    static int count(Value value) {
+    static int count(YamlValue value) {
         return parse(value, "a whole number, 0 or more",
                 Integer::parseUnsignedInt);
     }
 
-    static long number(Value value) {
+    static long number(YamlValue value) {
         return parse(value, "a whole number", Long::parseLong);
     }
 
     /** −1 stands for any amount. */
-    static long size(Value value) {
+    static long size(YamlValue value) {
         return parse(value, ByteSize.EXPECTED, text -> text.equals("-1") ? -1 : ByteSize.parse(text.replace(" ", "")));
     }
 
@@ -45,13 +45,13 @@ final class Scalars {
     }
 
     /** A number alone is seconds. */
-    static Duration duration(Value value) {
+    static Duration duration(YamlValue value) {
         return parse(value, GoDuration.EXPECTED,
                 text -> DockerText.of(GoDuration.parse(text.matches("[0-9.]+") ? text + 's' : text)));
     }
 
     /** Permissions are octal, but for a bare number that makes sense as the decimal one for which Docker takes it, and as which it prints them. */
-    static int mode(Value value) {
+    static int mode(YamlValue value) {
         return parse(value, "permissions such as 0440", text -> {
             boolean decimal = value.isBare() && !text.startsWith("0")
                     && (Integer.parseInt(text) <= 0777 || Integer.parseInt(text) == 01777);
@@ -60,13 +60,13 @@ final class Scalars {
     }
 
     /** One of the words, in any case. */
-    static String word(Value value, List<String> words) {
+    static String word(YamlValue value, List<String> words) {
         return words.stream().filter(value.text()::equalsIgnoreCase).findFirst()
                 .orElseThrow(() -> value.invalid("one of " + String.join(", ", words)));
     }
 
     /** Digits may be grouped, as YAML allows: {@code 65_536}. */
-    static <T> T parse(Value value, String expected, Function<String, T> parser) {
+    static <T> T parse(YamlValue value, String expected, Function<String, T> parser) {
         if (value.text().length() > MAX_LENGTH) {
             throw value.invalid(expected);
         }
@@ -78,7 +78,7 @@ final class Scalars {
     }
 
     /** With a parser that says itself what it expects. */
-    static <T> T parse(Value value, Function<String, T> parser) {
+    static <T> T parse(YamlValue value, Function<String, T> parser) {
         try {
             return parser.apply(value.text());
         } catch (InvalidTextException e) {

@@ -19,48 +19,48 @@ final class ServiceKeys {
     private static final String CONTAINER = "task.container.";
     private static final String GPUS = "reserve GPUs with generic_resources";
 
-    private static final Keys UPDATE = new Keys(UpdateConfig.getDescriptor())
+    private static final KeyTable UPDATE = new KeyTable(UpdateConfig.getDescriptor())
             .fields("parallelism", "delay", "order", "failure_action", "monitor", "max_failure_ratio");
-    private static final Keys DEPLOY = new Keys(ServiceSpec.getDescriptor())
-            .key("mode", Forms.word("replicated", "global", "replicated-job", "global-job"))
+    private static final KeyTable DEPLOY = new KeyTable(ServiceSpec.getDescriptor())
+            .key("mode", CommonSyntaxes.word("replicated", "global", "replicated-job", "global-job"))
             .field("replicas", "replicated.replicas")
             .field("endpoint_mode", "endpoint.mode")
             .fields("labels")
-            .field("placement", "task.placement", new Keys(Placement.getDescriptor())
+            .field("placement", "task.placement", new KeyTable(Placement.getDescriptor())
                     .fields("constraints")
-                    .key("preferences", Forms.list(new Keys().key("spread", Forms.TEXT)))
+                    .key("preferences", CommonSyntaxes.list(new KeyTable().key("spread", CommonSyntaxes.TEXT)))
                     .field("max_replicas_per_node", "max_replicas"))
-            .field("resources", "task.resources", new Keys(Resources.getDescriptor())
+            .field("resources", "task.resources", new KeyTable(Resources.getDescriptor())
                     .field("limits", "limits", amounts().fields("pids"))
                     .field("reservations", "reservations", amounts()
-                            .field("generic_resources", "generic_resources", Forms.list(Forms.ANY))
+                            .field("generic_resources", "generic_resources", CommonSyntaxes.list(CommonSyntaxes.ANY))
                             .idle(GPUS, "devices")))
-            .field("restart_policy", "task.restart", new Keys(RestartPolicy.getDescriptor())
+            .field("restart_policy", "task.restart", new KeyTable(RestartPolicy.getDescriptor())
                     .fields("condition", "delay", "max_attempts", "window"))
             .field("update_config", "update", UPDATE)
             .field("rollback_config", "rollback", UPDATE);
-    private static final Keys ULIMIT = new Keys(Ulimit.getDescriptor()).fields("soft", "hard");
+    private static final KeyTable ULIMIT = new KeyTable(Ulimit.getDescriptor()).fields("soft", "hard");
 
-    static final Keys EXTENDS = new Keys().key("service", Forms.TEXT).key("file", Forms.TEXT);
-    static final Keys KEYS = new Keys(ServiceSpec.getDescriptor())
+    static final KeyTable EXTENDS = new KeyTable().key("service", CommonSyntaxes.TEXT).key("file", CommonSyntaxes.TEXT);
+    static final KeyTable KEYS = new KeyTable(ServiceSpec.getDescriptor())
             .field("image", CONTAINER + "image")
-            .key("extends", Forms.ANY)
-            .key("profiles", Forms.TEXTS)
+            .key("extends", CommonSyntaxes.ANY)
+            .key("profiles", CommonSyntaxes.TEXTS)
             .field("entrypoint", CONTAINER + "command", ServiceKeys::words)
             .field("command", CONTAINER + "args", ServiceKeys::words)
-            .key("depends_on", Dependencies.FORM)
-            .key("environment", Forms.PAIRS)
-            .key("env_file", Environment.FILES)
-            .key("ports", Ports.FORM)
-            .key("networks", Networks.FORM)
-            .key("network_mode", Forms.TEXT)
-            .key("volumes", Mounts.FORM)
-            .key("tmpfs", Forms.TEXTS)
-            .key("shm_size", Forms.SIZE)
-            .key("secrets", TaskFiles.FORM)
-            .key("configs", TaskFiles.FORM)
+            .key("depends_on", ServiceDependencies.FORM)
+            .key("environment", CommonSyntaxes.PAIRS)
+            .key("env_file", EnvironmentKeys.FILES)
+            .key("ports", PortKeys.FORM)
+            .key("networks", NetworkKeys.FORM)
+            .key("network_mode", CommonSyntaxes.TEXT)
+            .key("volumes", MountKeys.FORM)
+            .key("tmpfs", CommonSyntaxes.TEXTS)
+            .key("shm_size", CommonSyntaxes.SIZE)
+            .key("secrets", SecretAndConfigKeys.FORM)
+            .key("configs", SecretAndConfigKeys.FORM)
             .field("labels", CONTAINER + "labels")
-            .key("label_file", Forms.list(Forms.PATH))
+            .key("label_file", CommonSyntaxes.list(CommonSyntaxes.PATH))
             .field("hostname", CONTAINER + "hostname")
             .field("working_dir", CONTAINER + "dir")
             .field("user", CONTAINER + "user")
@@ -70,11 +70,11 @@ final class ServiceKeys {
             .field("read_only", CONTAINER + "read_only")
             .field("stop_signal", CONTAINER + "stop_signal")
             .field("stop_grace_period", CONTAINER + "stop_grace_period")
-            .field("healthcheck", CONTAINER + "health", new Keys(HealthConfig.getDescriptor())
+            .field("healthcheck", CONTAINER + "health", new KeyTable(HealthConfig.getDescriptor())
                     .field("test", "test", ServiceKeys::test)
                     .fields("interval", "timeout", "retries", "start_period", "start_interval")
-                    .key("disable", Forms.TRUTH))
-            .key("extra_hosts", Forms.TEXTS.after((hosts, source) -> hosts.isMapping() ? listed(hosts, source) : hosts))
+                    .key("disable", CommonSyntaxes.TRUTH))
+            .key("extra_hosts", CommonSyntaxes.TEXTS.after((hosts, source) -> hosts.isMapping() ? listed(hosts, source) : hosts))
             .field("dns", CONTAINER + "dns.nameservers")
             .field("dns_search", CONTAINER + "dns.search")
             .field("dns_opt", CONTAINER + "dns.options")
@@ -82,19 +82,19 @@ final class ServiceKeys {
             .field("cap_drop", CONTAINER + "capability_drop")
             .field("sysctls", CONTAINER + "sysctls")
             .key("ulimits",
-                    Forms.named(ULIMIT
+                    CommonSyntaxes.named(ULIMIT
                             .after((limit, _) -> limit.isText() ? limit.orUnder("soft").with("hard", limit) : limit)))
             .field("oom_score_adj", CONTAINER + "oom_score_adj")
             .field("logging", "task.log_driver",
-                    new Keys(LogDriver.getDescriptor()).field("driver", "name").fields("options"))
-            .key("restart", Forms.TEXT)
+                    new KeyTable(LogDriver.getDescriptor()).field("driver", "name").fields("options"))
+            .key("restart", CommonSyntaxes.TEXT)
             .field("deploy", "", DEPLOY)
             .synonym("scale", "replicated.replicas")
             .synonym("cpus", "task.resources.limits.nano_cpus")
             .synonym("mem_limit", "task.resources.limits.memory_bytes")
             .synonym("pids_limit", "task.resources.limits.pids")
             .synonym("mem_reservation", "task.resources.reservations.memory_bytes")
-            .key("memswap_limit", Forms.SIZE)
+            .key("memswap_limit", CommonSyntaxes.SIZE)
             .field("mem_swappiness", "task.resources.memory_swappiness")
             .idle("build and push the image first", "build")
             .idle("tasks are called after their service", "container_name")
@@ -109,31 +109,31 @@ final class ServiceKeys {
             .idle("it is for containers of Windows", "credential_spec", "isolation")
             .idle("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "pre_stop",
                     "provider", "use_api_socket")
-            .idle(Isolation::reason, Isolation.keys())
-            .idle(Isolation.NO_SUCH_SETTING, "annotations", "device_cgroup_rules", "devices", "domainname",
+            .idle(IsolationWarnings::reason, IsolationWarnings.keys())
+            .idle(IsolationWarnings.NO_SUCH_SETTING, "annotations", "device_cgroup_rules", "devices", "domainname",
                     "mac_address", "oom_kill_disable", "pid", "stdin_open", "uts", "volume_driver")
             .extended();
-    static final Form FORM = KEYS.merged(ServiceKeys::merge);
+    static final ValueSyntax FORM = KEYS.merged(ServiceKeys::merge);
 
     private ServiceKeys() {}
 
-    private static Keys amounts() {
-        return new Keys(ResourceAmounts.getDescriptor()).field("cpus", "nano_cpus").field("memory", "memory_bytes");
+    private static KeyTable amounts() {
+        return new KeyTable(ResourceAmounts.getDescriptor()).field("cpus", "nano_cpus").field("memory", "memory_bytes");
     }
 
-    private static Value merge(Value earlier, Value later) {
+    private static YamlValue merge(YamlValue earlier, YamlValue later) {
         String driver = earlier.get("logging").get("driver").text();
         // The options of one log driver are wrong for another.
         boolean sameDriver = driver.isEmpty() || later.get("logging").get("driver").textOr(driver).equals(driver);
-        Value merged = KEYS.merge(sameDriver ? earlier : earlier.without("logging"), later);
+        YamlValue merged = KEYS.merge(sameDriver ? earlier : earlier.without("logging"), later);
         return earlier.has("volumes") && merged.has("volumes")
-                ? merged.with("volumes", Mounts.sorted(merged.get("volumes")))
+                ? merged.with("volumes", MountKeys.sorted(merged.get("volumes")))
                 : merged;
     }
 
-    private static Value words(Value command, Source source) {
+    private static YamlValue words(YamlValue command, ReadContext source) {
         if (!command.isText()) {
-            return command.mapItems(word -> Forms.TEXT.read(word, source));
+            return command.mapItems(word -> CommonSyntaxes.TEXT.read(word, source));
         }
         try {
             return source.isOpen(command)
@@ -145,15 +145,15 @@ final class ServiceKeys {
         }
     }
 
-    private static Value test(Value test, Source source) {
+    private static YamlValue test(YamlValue test, ReadContext source) {
         return words(test.isText() ? test.as(List.of(test.as("CMD-SHELL"), test)) : test, source);
     }
 
     /** A name may have several addresses. */
-    private static Value listed(Value hosts, Source source) {
+    private static YamlValue listed(YamlValue hosts, ReadContext source) {
         return hosts.as(hosts.entries().entrySet().stream()
                 .flatMap(host -> host.getValue().items().stream()
                         .map(address -> address.as(host.getKey() + ':' + address.text())))
-                .map(source.budget()::spend).sorted(Comparator.comparing(Value::text)).toList());
+                .map(source.budget()::spend).sorted(Comparator.comparing(YamlValue::text)).toList());
     }
 }

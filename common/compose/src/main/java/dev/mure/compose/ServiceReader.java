@@ -30,14 +30,14 @@ final class ServiceReader {
     /** In {@code x-mure}: variables and ports are not sorted. */
     static final String KEEP_ORDER = "keep_order";
 
-    private final Value service;
-    private final Namespace namespace;
-    private final Warnings warnings;
-    private final Errors errors;
+    private final YamlValue service;
+    private final StackNamespace namespace;
+    private final WarningCollector warnings;
+    private final ErrorCollector errors;
     private final ServiceSpec.Builder spec = ServiceSpec.newBuilder();
 
     /** @param errors gets the errors; the spec then lacks the keys that have them */
-    ServiceReader(Value service, Namespace namespace, Errors errors) {
+    ServiceReader(YamlValue service, StackNamespace namespace, ErrorCollector errors) {
         this.errors = errors;
         this.service = service;
         this.namespace = namespace;
@@ -52,7 +52,7 @@ final class ServiceReader {
      */
     ServiceSpec read(String name, boolean awaited) {
         String image = service.get("image").text();
-        Value deploy = namespace.labelled(service.get("deploy"));
+        YamlValue deploy = namespace.labelled(service.get("deploy"));
         errors.run(() -> ServiceKeys.KEYS.fill(namespace.labelled(service)
                 .with("deploy", deploy.with("labels", deploy.get("labels").with(IMAGE_LABEL, image))), spec, warnings));
         spec.setName(namespace.stack() + '_' + name);
@@ -63,26 +63,26 @@ final class ServiceReader {
         each(deploy.get("placement").get("preferences"), preference -> spec.getTaskBuilder().getPlacementBuilder()
                 .addPreferences(PlacementPreference.newBuilder()
                         .setSpread(SpreadOver.newBuilder().setSpreadDescriptor(preference.required("spread").text()))));
-        errors.run(() -> spec.getTaskBuilder().addAllNetworks(Networks.of(name, service, namespace, errors)));
+        errors.run(() -> spec.getTaskBuilder().addAllNetworks(NetworkKeys.of(name, service, namespace, errors)));
         container(spec.getTaskBuilder().getContainerBuilder());
         errors.run(this::limits);
         errors.run(() -> ports(service.get("ports")));
-        errors.run(() -> Extension.apply(service.get(Extension.KEY).without(KEEP_ORDER), spec));
+        errors.run(() -> MureExtension.apply(service.get(MureExtension.KEY).without(KEEP_ORDER), spec));
         return spec.build();
     }
 
     /** Returns the error of a service without an image. */
-    static ComposeException noImage(Value service) {
+    static ComposeException noImage(YamlValue service) {
         return service.fault(service.has("build")
                 ? "has no image, and nothing is built here: build and push one, and name it with image"
                 : "has no image: name one with image");
     }
 
-    private void each(Value list, Consumer<Value> step) {
+    private void each(YamlValue list, Consumer<YamlValue> step) {
         list.items().forEach(item -> errors.run(() -> step.accept(item)));
     }
 
-    private void mode(Value mode, boolean awaited) {
+    private void mode(YamlValue mode, boolean awaited) {
         ReplicatedMode replicated = spec.getReplicated();
         if (replicated.hasReplicas() && mode.text().startsWith("global")) {
             throw mode.fault(mode.text() + " means one task on each node: leave out replicas");
@@ -98,7 +98,7 @@ final class ServiceReader {
             throw mode.fault("another service waits for this one to complete: write " + mode.text() + "-job");
         }
         if (isJob()) {
-            Stream.of("update_config", "rollback_config").map(service.get("deploy")::get).filter(Value::isGiven)
+            Stream.of("update_config", "rollback_config").map(service.get("deploy")::get).filter(YamlValue::isGiven)
                     .forEach(config -> warnings.noEffect(config, "a job that changes is run anew"));
             spec.clearUpdate().clearRollback();
         }
@@ -108,7 +108,7 @@ final class ServiceReader {
         return spec.hasReplicatedJob() || spec.hasGlobalJob();
     }
 
-    private void restart(Value restart, String otherwise) {
+    private void restart(YamlValue restart, String otherwise) {
         String[] parts = restart.textOr(otherwise).split(":", 2);
         switch (parts[0]) {
             case "", "always", "unless-stopped" -> {
@@ -131,9 +131,9 @@ final class ServiceReader {
         errors.run(() -> container.addAllEnv(ordered(service.get("environment").entries().entrySet().stream()
                 .filter(variable -> variable.getValue().isGiven())
                 .map(variable -> variable.getKey() + '=' + variable.getValue().text()), String::compareTo)));
-        errors.run(() -> container.addAllMounts(Mounts.of(service, namespace)));
-        each(service.get("secrets"), secret -> container.addSecrets(TaskFiles.secret(secret, namespace)));
-        each(service.get("configs"), config -> container.addConfigs(TaskFiles.config(config, namespace)));
+        errors.run(() -> container.addAllMounts(MountKeys.of(service, namespace)));
+        each(service.get("secrets"), secret -> container.addSecrets(SecretAndConfigKeys.secret(secret, namespace)));
+        each(service.get("configs"), config -> container.addConfigs(SecretAndConfigKeys.config(config, namespace)));
         each(service.get("extra_hosts"), host -> container.addHosts(Scalars.parse(host, HostText::parseWithAliases)));
         new TreeMap<>(service.get("ulimits").entries()).forEach((name, limit) -> errors.run(() -> container
                 .addUlimits(Ulimit.newBuilder().setName(name).setSoft(Scalars.number(limit.required("soft")))
@@ -157,7 +157,7 @@ final class ServiceReader {
         if (limits.getPids() == -1) {
             spec.getTaskBuilder().getResourcesBuilder().getLimitsBuilder().clearPids();
         }
-        Value both = service.get("memswap_limit");
+        YamlValue both = service.get("memswap_limit");
         long bytes = both.isGiven() ? Scalars.size(both) : 0;
         if (bytes > 0 && (limits.getMemoryBytes() == 0 || bytes < limits.getMemoryBytes())) {
             throw both.fault("is memory and swap together: give a mem_limit that is no larger");
@@ -167,10 +167,10 @@ final class ServiceReader {
         }
     }
 
-    private void ports(Value ports) {
+    private void ports(YamlValue ports) {
         String mode = service.get("network_mode").text();
-        if (!Networks.isMode(mode)) {
-            PortEntry.write(spec, ordered(ports.items().stream().map(port -> Ports.read(port, warnings)),
+        if (!NetworkKeys.isMode(mode)) {
+            PortEntry.write(spec, ordered(ports.items().stream().map(port -> PortKeys.read(port, warnings)),
                     Comparator.comparingInt(PortEntry::published)));
         } else if (!ports.items().isEmpty()) {
             warnings.noEffect(ports, mode.equals(BuiltInNetworks.HOST)
@@ -180,6 +180,6 @@ final class ServiceReader {
     }
 
     private <T> List<T> ordered(Stream<T> items, Comparator<T> order) {
-        return (Scalars.truth(service.get(Extension.KEY).get(KEEP_ORDER)) ? items : items.sorted(order)).toList();
+        return (Scalars.truth(service.get(MureExtension.KEY).get(KEEP_ORDER)) ? items : items.sorted(order)).toList();
     }
 }

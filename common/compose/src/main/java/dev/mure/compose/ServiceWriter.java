@@ -23,7 +23,7 @@ import java.util.function.Function;
  * {@code x-mure}: so no field can get lost, not even one that is added to the schema later.
  */
 final class ServiceWriter {
-    private static final Value EMPTY = Value.of(Map.of());
+    private static final YamlValue EMPTY = YamlValue.of(Map.of());
     /** Lists of a container that their keys can't always say, for example in another order. */
     private static final Map<String, String> KEYS_OF_LISTS = Map.of("env", "environment", "hosts", "extra_hosts",
             "ulimits", "ulimits", "capability_add", "cap_add", "capability_drop", "cap_drop");
@@ -35,24 +35,24 @@ final class ServiceWriter {
 
     ServiceWriter(String name, ServiceSpec spec, Declarations declarations) {
         this.name = name;
-        this.spec = ShortSpec.of(spec);
+        this.spec = MinimalSpec.of(spec);
         this.container = this.spec.getTask().getContainer();
         this.declarations = declarations;
     }
 
-    Value write() {
-        Value service = longForm();
+    YamlValue write() {
+        YamlValue service = longForm();
         return (rest(service).parts().isEmpty() ? service : extended(service))
                 .withAny("ports", service.get("ports").mapItems(ServiceWriter::shortPort))
                 .withAny("volumes", service.get("volumes").mapItems(ServiceWriter::shortMount))
                 .withAny("secrets", service.get("secrets").mapItems(ServiceWriter::shortFile))
                 .withAny("configs", service.get("configs").mapItems(ServiceWriter::shortFile))
-                .withAny("networks", Forms.listedIfBare(service.get("networks")));
+                .withAny("networks", CommonSyntaxes.listedIfBare(service.get("networks")));
     }
 
-    private Value extended(Value plain) {
-        Value service = plain;
-        Value ordered = service.with(Extension.KEY, EMPTY.with(ServiceReader.KEEP_ORDER, EMPTY.asBare(true)));
+    private YamlValue extended(YamlValue plain) {
+        YamlValue service = plain;
+        YamlValue ordered = service.with(MureExtension.KEY, EMPTY.with(ServiceReader.KEEP_ORDER, EMPTY.asBare(true)));
         if (!rest(ordered).equals(rest(service))) {
             service = ordered;
         }
@@ -61,42 +61,42 @@ final class ServiceWriter {
             service = service.without(KEYS_OF_LISTS.getOrDefault(field, ""));
         }
         return service
-                .withAny(Extension.KEY, Forms.mergeEntries(service.get(Extension.KEY), rest(service), _ -> Forms.ANY));
+                .withAny(MureExtension.KEY, CommonSyntaxes.mergeEntries(service.get(MureExtension.KEY), rest(service), _ -> CommonSyntaxes.ANY));
     }
 
     /** What is still to be said. */
-    private Value rest(Value service) {
-        Errors errors = new Errors();
+    private YamlValue rest(YamlValue service) {
+        ErrorCollector errors = new ErrorCollector();
         ServiceSpec read = new ServiceReader(service, declarations.namespace(), errors).read(name, false);
         errors.throwIfAny();
-        return Extension.between(ShortSpec.of(read), spec);
+        return MureExtension.between(MinimalSpec.of(read), spec);
     }
 
-    private Value longForm() {
-        Value service = ServiceKeys.KEYS.write(spec);
-        Map<String, Value> ulimits = new LinkedHashMap<>();
+    private YamlValue longForm() {
+        YamlValue service = ServiceKeys.KEYS.write(spec);
+        Map<String, YamlValue> ulimits = new LinkedHashMap<>();
         container.getUlimitsList().forEach(limit -> ulimits.put(limit.getName(),
                 EMPTY.with("soft", EMPTY.asBare(limit.getSoft())).with("hard", EMPTY.asBare(limit.getHard()))));
         return withNetworks(service)
                 .withAny("labels", service.get("labels").without(StackLabel.KEY))
                 .withAny("deploy", deploy(service.get("deploy")))
-                .withAny("environment", Forms.pairs(list(container.getEnvList(), Value::of)).filter(Value::isGiven))
-                .withAny("ports", list(PortEntry.of(spec), port -> Ports.longForm(EMPTY, port)))
+                .withAny("environment", CommonSyntaxes.pairs(list(container.getEnvList(), YamlValue::of)).filter(YamlValue::isGiven))
+                .withAny("ports", list(PortEntry.of(spec), port -> PortKeys.longForm(EMPTY, port)))
                 .withAny("volumes", list(container.getMountsList(), this::mount))
                 .withAny("secrets", list(container.getSecretsList(),
-                        secret -> exact(file(TaskFiles.SECRETS, secret.getSecretName(), secret.getFile()),
-                                TaskFiles::secret, secret)))
+                        secret -> exact(file(SecretAndConfigKeys.SECRETS, secret.getSecretName(), secret.getFile()),
+                                SecretAndConfigKeys::secret, secret)))
                 .withAny("configs", list(container.getConfigsList(),
-                        config -> exact(file(TaskFiles.CONFIGS, config.getConfigName(), config.getFile()),
-                                TaskFiles::config, config)))
+                        config -> exact(file(SecretAndConfigKeys.CONFIGS, config.getConfigName(), config.getFile()),
+                                SecretAndConfigKeys::config, config)))
                 .withAny("extra_hosts",
-                        Value.of(container.getHostsList().stream().filter(line -> line.matches("[\\w.:-]+ [\\w. -]+"))
-                                .map(HostText::print).map(Value::of).toList()))
-                .withAny("ulimits", Value.of(ulimits));
+                        YamlValue.of(container.getHostsList().stream().filter(line -> line.matches("[\\w.:-]+ [\\w. -]+"))
+                                .map(HostText::print).map(YamlValue::of).toList()))
+                .withAny("ulimits", YamlValue.of(ulimits));
     }
 
-    private Value deploy(Value fields) {
-        Value deploy = fields
+    private YamlValue deploy(YamlValue fields) {
+        YamlValue deploy = fields
                 .withAny("labels", fields.get("labels").without(StackLabel.KEY).without(ServiceReader.IMAGE_LABEL))
                 .withAny("placement",
                         fields.get("placement").withAny("preferences", list(
@@ -113,75 +113,75 @@ final class ServiceWriter {
         };
     }
 
-    private Value withNetworks(Value service) {
-        Map<String, Value> networks = new LinkedHashMap<>();
+    private YamlValue withNetworks(YamlValue service) {
+        Map<String, YamlValue> networks = new LinkedHashMap<>();
         for (NetworkAttachment network : spec.getTask().getNetworksList()) {
-            if (Networks.isMode(network.getTarget()) && PortEntry.of(spec).isEmpty()) {
+            if (NetworkKeys.isMode(network.getTarget()) && PortEntry.of(spec).isEmpty()) {
                 return service.with("network_mode", network.getTarget());
             }
             List<String> aliases = new ArrayList<>(network.getAliasesList());
             boolean usual = aliases.remove(name) || BuiltInNetworks.contains(network.getTarget());
             networks.put(declarations.used("networks", network.getTarget()), usual
-                    ? EMPTY.withAny("aliases", list(aliases, Value::of))
-                    : EMPTY.with(Extension.KEY, EMPTY.with("aliases", list(aliases, Value::of))));
+                    ? EMPTY.withAny("aliases", list(aliases, YamlValue::of))
+                    : EMPTY.with(MureExtension.KEY, EMPTY.with("aliases", list(aliases, YamlValue::of))));
         }
-        return networks.equals(Map.of(Networks.DEFAULT, EMPTY))
+        return networks.equals(Map.of(NetworkKeys.DEFAULT, EMPTY))
                 ? service
-                : service.withAny("networks", Value.of(networks));
+                : service.withAny("networks", YamlValue.of(networks));
     }
 
-    private Value mount(Mount mount) {
-        Value value = Mounts.KEYS.write(mount);
+    private YamlValue mount(Mount mount) {
+        YamlValue value = MountKeys.KEYS.write(mount);
         if (mount.getTmpfsOptions().getSizeBytes() != 0) {
             // Docker takes no unit there.
             value = value.with("tmpfs",
                     value.get("tmpfs").with("size", EMPTY.asBare(mount.getTmpfsOptions().getSizeBytes())));
         }
         if (mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty()) {
-            Value volume = Mounts.DECLARATION.write(mount.getVolumeOptions());
+            YamlValue volume = MountKeys.DECLARATION.write(mount.getVolumeOptions());
             value = value.with("source", volume.parts().isEmpty()
                     ? declarations.used("volumes", mount.getSource())
                     : declarations.own("volumes", mount.getSource(), volume));
         }
-        return exact(value, Mounts::read, mount);
+        return exact(value, MountKeys::read, mount);
     }
 
-    private Value file(String section, String whole, FileTarget file) {
+    private YamlValue file(String section, String whole, FileTarget file) {
         String key = declarations.used(section, whole);
         Map<String, String> usual = Map.of("target", key, "uid", "0", "gid", "0", "mode", "0444");
-        return TaskFiles.KEYS.ordered(TaskFiles.KEYS.write(file)
-                .mapEntries((field, value) -> value.text().equals(usual.get(field)) ? Value.NOTHING : value)
+        return SecretAndConfigKeys.KEYS.ordered(SecretAndConfigKeys.KEYS.write(file)
+                .mapEntries((field, value) -> value.text().equals(usual.get(field)) ? YamlValue.NOTHING : value)
                 .with("source", key));
     }
 
     /** An entry of a list with an {@code x-mure} of its own, if it needs one. */
-    private Value exact(Value entry, BiFunction<Value, Namespace, Message> reader, Message wanted) {
-        return entry.withAny(Extension.KEY, Extension.between(reader.apply(entry, declarations.namespace()), wanted));
+    private YamlValue exact(YamlValue entry, BiFunction<YamlValue, StackNamespace, Message> reader, Message wanted) {
+        return entry.withAny(MureExtension.KEY, MureExtension.between(reader.apply(entry, declarations.namespace()), wanted));
     }
 
-    private static Value shortPort(Value port) {
-        if (port.has(Extension.KEY) || port.get("mode").text().equals("host")) {
+    private static YamlValue shortPort(YamlValue port) {
+        if (port.has(MureExtension.KEY) || port.get("mode").text().equals("host")) {
             return port;
         }
         String address = port.get("host_ip").text();
         String text = (address.contains(":") ? '[' + address + ']' : address) + ':' + port.get("published").text() + ':'
                 + port.get("target").text() + '/' + port.get("protocol").text();
-        return Value.of(text.replaceAll("^:+|/tcp$", ""));
+        return YamlValue.of(text.replaceAll("^:+|/tcp$", ""));
     }
 
-    private static Value shortMount(Value mount) {
+    private static YamlValue shortMount(YamlValue mount) {
         String text = mount.get("source").text() + ':' + mount.get("target").text();
         boolean simple = Set.of("type", "source", "target", "read_only").containsAll(mount.entries().keySet())
                 && !mount.get("type").text().equals("tmpfs")
                 && text.matches(mount.get("type").text().equals("bind") ? "/[^:]*:/[^:]*" : "\\w[^:]+:/[^:]*");
-        return simple ? Value.of(text + (mount.has("read_only") ? ":ro" : "")) : mount;
+        return simple ? YamlValue.of(text + (mount.has("read_only") ? ":ro" : "")) : mount;
     }
 
-    private static Value shortFile(Value file) {
+    private static YamlValue shortFile(YamlValue file) {
         return file.parts().size() == 1 ? file.get("source") : file;
     }
 
-    private static <T> Value list(List<T> items, Function<T, Value> writer) {
-        return Value.of(items.stream().map(writer).toList());
+    private static <T> YamlValue list(List<T> items, Function<T, YamlValue> writer) {
+        return YamlValue.of(items.stream().map(writer).toList());
     }
 }

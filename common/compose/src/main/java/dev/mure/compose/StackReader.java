@@ -15,17 +15,17 @@ import java.util.stream.Stream;
  *
  * @param errors has those of reading the files, and gets all further ones
  */
-record StackReader(Namespace namespace, Errors errors) {
+record StackReader(StackNamespace namespace, ErrorCollector errors) {
     /** Lets the other keys of a service be checked whose image is missing or was reported as wrong. */
     private static final String ANY_IMAGE = "image";
 
     /** Returns as much of the stack as has no errors. */
-    StackSpec read(Function<Value, ByteString> contents) {
+    StackSpec read(Function<YamlValue, ByteString> contents) {
         // An earlier error, such as a misspelt key, may be the reason for a missing image.
         boolean complete = errors.isEmpty();
-        Value services = namespace.document().get("services");
+        YamlValue services = namespace.document().get("services");
         Stream.of("networks", "volumes", "secrets", "configs").forEach(namespace::warnOfExternals);
-        Set<String> awaited = Dependencies.awaited(services);
+        Set<String> awaited = ServiceDependencies.awaited(services);
         StackSpec.Builder stack = StackSpec.newBuilder().setName(namespace.stack());
         services.entries().forEach((key, service) -> errors.run(() -> {
             boolean hasImage = !service.get("image").text().isEmpty();
@@ -35,23 +35,23 @@ record StackReader(Namespace namespace, Errors errors) {
             stack.addServices(StackService.newBuilder()
                     .setSpec(new ServiceReader(hasImage ? service : service.with("image", ANY_IMAGE), namespace, errors)
                             .read(key, awaited.contains(key)))
-                    .addAllDependsOn(Dependencies.of(service, namespace)));
+                    .addAllDependsOn(ServiceDependencies.of(service, namespace)));
         }));
-        return stack.addAllNetworks(Networks.own(stack.getServicesList(), namespace, errors))
-                .addAllSecrets(TaskFiles.own(TaskFiles.SECRETS, namespace, contents, errors))
-                .addAllConfigs(TaskFiles.own(TaskFiles.CONFIGS, namespace, contents, errors))
+        return stack.addAllNetworks(NetworkKeys.own(stack.getServicesList(), namespace, errors))
+                .addAllSecrets(SecretAndConfigKeys.own(SecretAndConfigKeys.SECRETS, namespace, contents, errors))
+                .addAllConfigs(SecretAndConfigKeys.own(SecretAndConfigKeys.CONFIGS, namespace, contents, errors))
                 .build();
     }
 
     /** Adds the errors and warnings that managers would have, each at its key. */
     void check(StackSpec stack) {
-        errors.attempt(() -> new ProblemPlaces(namespace)).ifPresent(places -> {
+        errors.attempt(() -> new ProblemLocator(namespace)).ifPresent(places -> {
             List<SpecProblem> all = StackValidation.problems(stack, SpecProblem.Syntax.COMPOSE);
             boolean refused = all.stream().anyMatch(SpecProblem::isError);
             // Each place costs a scan of its list, and the lists of a refused file may be of any length.
             for (SpecProblem problem : all.stream().filter(one -> one.isError() == refused).distinct().toList()) {
-                Place place = places.of(problem.location());
-                String text = place.equals(Place.NONE) ? problem.message() : ProblemPlaces.text(problem);
+                SourceLocation place = places.of(problem.location());
+                String text = place.equals(SourceLocation.NONE) ? problem.message() : ProblemLocator.text(problem);
                 if (problem.isError()) {
                     errors.add(place.fault(text));
                 } else {

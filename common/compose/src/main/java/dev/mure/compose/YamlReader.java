@@ -30,24 +30,24 @@ final class YamlReader {
     private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
     private static final Pattern NO_BREAK_SPACE = Pattern.compile("[ -]*+([\\w.-]++:)?\\xA0");
 
-    private final Budget budget;
+    private final ExpansionBudget budget;
 
-    private YamlReader(Budget budget) {
+    private YamlReader(ExpansionBudget budget) {
         this.budget = budget;
     }
 
     /** The documents of a file that are not empty. */
-    static List<Value> read(String file, String text, Budget budget) {
-        Place start = new Place(file, 1);
+    static List<YamlValue> read(String file, String text, ExpansionBudget budget) {
+        SourceLocation start = new SourceLocation(file, 1);
         // The default schema leaves merge keys alone, so that a key which stands twice can be told from one that is merged in.
         LoadSettings settings = LoadSettings.builder()
-                .setMaxAliasesForCollections(Budget.MAX_VALUES)
+                .setMaxAliasesForCollections(ExpansionBudget.MAX_VALUES)
                 .setAllowNonScalarKeys(true)
                 .setCodePointLimit(Integer.MAX_VALUE)
                 // Read in pieces, a long line would be copied again for each.
                 .setBufferSize(text.length() + 1)
                 .build();
-        List<Value> documents = new ArrayList<>();
+        List<YamlValue> documents = new ArrayList<>();
         try {
             new BoundedComposer(settings, text, start).forEachRemaining(
                     node -> documents.add(new YamlReader(budget).value(node, start.at(line(node.getStartMark())), 0)));
@@ -60,11 +60,11 @@ final class YamlReader {
         } catch (YamlEngineException | IllegalArgumentException e) {
             throw start.at(0).fault("not valid YAML: check its directives, anchors, tags and escapes");
         }
-        return documents.stream().filter(Value::isGiven).toList();
+        return documents.stream().filter(YamlValue::isGiven).toList();
     }
 
     /** What copying from a page leaves behind, up to the line where the parser gave up. */
-    private static Optional<ComposeException> pasted(Place file, String text, int last) {
+    private static Optional<ComposeException> pasted(SourceLocation file, String text, int last) {
         List<String> lines = text.lines().limit(last).toList();
         for (int i = 0; i < lines.size(); i++) {
             if (lines.get(i).startsWith("```")) {
@@ -78,9 +78,9 @@ final class YamlReader {
         return Optional.empty();
     }
 
-    private static ComposeException fault(Place file, MarkedYamlEngineException e) {
-        Place place = file.at(line(e.getProblemMark()));
-        Place begin = e.getContextMark().isPresent() ? file.at(line(e.getContextMark())) : place;
+    private static ComposeException fault(SourceLocation file, MarkedYamlEngineException e) {
+        SourceLocation place = file.at(line(e.getProblemMark()));
+        SourceLocation begin = e.getContextMark().isPresent() ? file.at(line(e.getContextMark())) : place;
         String problem = e.getContext() + ' ' + e.getProblem();
         if (problem.contains("TAB")) {
             return place.fault("not valid YAML: write blanks in place of the tab");
@@ -101,14 +101,14 @@ final class YamlReader {
                 + ": check the indentation here and above, and put values with \": \" or a sign at their start in quotes");
     }
 
-    private Value value(Node node, Place place, int depth) {
+    private YamlValue value(Node node, SourceLocation place, int depth) {
         if (node.isRecursive()) {
             throw place.fault("has an alias of itself in it: remove the alias");
         }
-        Budget.checkDepth(place, depth);
+        ExpansionBudget.checkDepth(place, depth);
         budget.spend(place, 1, node instanceof ScalarNode scalar ? scalar.getValue().length() : 0);
-        Value empty = new Value(place, new Value.Nothing(), merging(node.getTag(), place));
-        if (empty.merging() == Value.Merging.RESET) {
+        YamlValue empty = new YamlValue(place, new YamlValue.Nothing(), merging(node.getTag(), place));
+        if (empty.merging() == YamlValue.Merging.RESET) {
             return empty;
         }
         return switch (node) {
@@ -121,9 +121,9 @@ final class YamlReader {
         };
     }
 
-    private Map<String, Value> entries(MappingNode mapping, Place place, int depth) {
-        Map<String, Value> entries = new LinkedHashMap<>();
-        List<Value> merged = new ArrayList<>();
+    private Map<String, YamlValue> entries(MappingNode mapping, SourceLocation place, int depth) {
+        Map<String, YamlValue> entries = new LinkedHashMap<>();
+        List<YamlValue> merged = new ArrayList<>();
         for (NodeTuple entry : mapping.getValue()) {
             int line = line(entry.getKeyNode().getStartMark());
             if (!(entry.getKeyNode() instanceof ScalarNode key)) {
@@ -131,12 +131,12 @@ final class YamlReader {
             }
             budget.spend(place, 0, key.getValue().length());
             if (key.isPlain() && key.getValue().equals("<<")) {
-                Value others = value(entry.getValueNode(), place.at(line), depth);
+                YamlValue others = value(entry.getValueNode(), place.at(line), depth);
                 merged.addAll(others.isList() ? others.items() : List.of(others));
                 continue;
             }
-            Value value = value(entry.getValueNode(), place.below(key.getValue(), line), depth);
-            Value first = entries.put(key.getValue(), value);
+            YamlValue value = value(entry.getValueNode(), place.below(key.getValue(), line), depth);
+            YamlValue first = entries.put(key.getValue(), value);
             if (first != null) {
                 throw value.fault("stands in line " + first.place().line() + " already: keep one of the two");
             }
@@ -145,17 +145,17 @@ final class YamlReader {
         return entries;
     }
 
-    private static Value.Merging merging(Tag tag, Place place) {
+    private static YamlValue.Merging merging(Tag tag, SourceLocation place) {
         return switch (tag.getValue()) {
-            case "!reset" -> Value.Merging.RESET;
-            case "!override" -> Value.Merging.OVERRIDE;
+            case "!reset" -> YamlValue.Merging.RESET;
+            case "!override" -> YamlValue.Merging.OVERRIDE;
             default -> {
                 if (!Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.SEQ, Tag.MAP, Tag.ENV_TAG)
                         .contains(tag)) {
                     throw place
                             .fault("unknown tag: use !reset or !override, or put a value that begins with ! in quotes");
                 }
-                yield Value.Merging.USUAL;
+                yield YamlValue.Merging.USUAL;
             }
         };
     }
@@ -166,11 +166,11 @@ final class YamlReader {
 
     /** The library's own goes as deep and as far as a file leads it. */
     private static final class BoundedComposer extends Composer {
-        private final Place file;
+        private final SourceLocation file;
         private int depth;
         private int nodes;
 
-        BoundedComposer(LoadSettings settings, String text, Place file) {
+        BoundedComposer(LoadSettings settings, String text, SourceLocation file) {
             super(settings, new ParserImpl(settings, new StreamReader(settings, text)));
             this.file = file;
         }
@@ -191,11 +191,11 @@ final class YamlReader {
         }
 
         private <T> T bounded(Supplier<T> composing) {
-            Place place = file.at(line(parser.peekEvent().getStartMark()));
-            Budget.checkDepth(place, depth++);
+            SourceLocation place = file.at(line(parser.peekEvent().getStartMark()));
+            ExpansionBudget.checkDepth(place, depth++);
             // Keys are nodes too.
-            if (++nodes > 2 * Budget.MAX_VALUES) {
-                throw Budget.tooMuch(place);
+            if (++nodes > 2 * ExpansionBudget.MAX_VALUES) {
+                throw ExpansionBudget.tooMuch(place);
             }
             T node = composing.get();
             depth--;

@@ -28,19 +28,19 @@ final class YamlWriter {
 
     private YamlWriter() {}
 
-    static String write(Value document) {
+    static String write(YamlValue document) {
         Output output = new Output();
         new Dump(SETTINGS).dumpNode(node(document), output);
         return output.toString();
     }
 
-    private static Node node(Value value) {
+    private static Node node(YamlValue value) {
         return switch (value.content()) {
-            case Value.Nothing _ -> bare("null");
-            case Value.Text text -> text.bare() ? bare(text.text()) : text(text.text());
-            case Value.Items list ->
+            case YamlValue.Nothing _ -> bare("null");
+            case YamlValue.Text text -> text.bare() ? bare(text.text()) : text(text.text());
+            case YamlValue.Items list ->
                     new SequenceNode(Tag.SEQ, list.items().stream().map(YamlWriter::node).toList(), FlowStyle.BLOCK);
-            case Value.Entries mapping -> new MappingNode(Tag.MAP, mapping.entries().entrySet().stream()
+            case YamlValue.Entries mapping -> new MappingNode(Tag.MAP, mapping.entries().entrySet().stream()
                     .map(entry -> new NodeTuple(text(entry.getKey()), node(entry.getValue()))).toList(),
                     FlowStyle.BLOCK);
         };

@@ -17,10 +17,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ChecksTest {
     private static final String WEB = "services:\n  web:\n    image: web\n";
 
-    private final Path folder;
+    private final Path directory;
 
-    ChecksTest(@TempDir Path folder) {
-        this.folder = folder;
+    ChecksTest(@TempDir Path directory) {
+        this.directory = directory;
     }
 
     @ParameterizedTest
@@ -48,7 +48,7 @@ class ChecksTest {
 
     @Test
     void reportsAllErrorsAtOnceInTheOrderOfTheFile() throws IOException {
-        Files.writeString(folder.resolve("empty"), "");
+        Files.writeString(directory.resolve("empty"), "");
 
         List<String> errors = errors("""
                 services:
@@ -123,7 +123,7 @@ class ChecksTest {
 
     @Test
     void checksNamesWithThatOfTheStack() {
-        ComposeProject project = Sample.piped("services: {" + "a".repeat(60) + ": {image: web}}", folder, Map.of());
+        ComposeProject project = SampleStack.piped("services: {" + "a".repeat(60) + ": {image: web}}", directory, Map.of());
 
         assertThat(project.stack("s").getServicesCount()).isEqualTo(1);
         assertThatExceptionOfType(ComposeException.class).isThrownBy(() -> project.stack("shop"))
@@ -143,7 +143,7 @@ class ChecksTest {
     @Test
     void warnsAtTheKey() {
         ComposeProject project =
-                Sample.piped(WEB + "    deploy: {placement: {preferences: [spread: node.id]}}", folder, Map.of());
+                SampleStack.piped(WEB + "    deploy: {placement: {preferences: [spread: node.id]}}", directory, Map.of());
 
         project.check();
 
@@ -153,7 +153,7 @@ class ChecksTest {
 
     @Test
     void placesAManagersRefusalOfAPort() {
-        ComposeProject project = Sample.piped(WEB + "    ports:\n      - 80:80\n      - 81:80", folder, Map.of());
+        ComposeProject project = SampleStack.piped(WEB + "    ports:\n      - 80:80\n      - 81:80", directory, Map.of());
 
         assertThat(project.placed("shop", "service shop_web: publish: port 81 is already in use"))
                 .isEqualTo("standard input:6: services.web.ports: port 81 is already in use");
@@ -161,8 +161,8 @@ class ChecksTest {
 
     @Test
     void readsCommentsAndEscapesOfDotEnvAsComposeDoes() throws IOException {
-        Files.writeString(folder.resolve(".env"), "A= #x\nB=a\t#b #c\nC=\"\\a\\b\\f\\v\\0101\\0\"\nD='\\0101'");
-        ComposeProject project = Sample.piped(WEB + "    environment: [A, B, C, D]", folder, Map.of());
+        Files.writeString(directory.resolve(".env"), "A= #x\nB=a\t#b #c\nC=\"\\a\\b\\f\\v\\0101\\0\"\nD='\\0101'");
+        ComposeProject project = SampleStack.piped(WEB + "    environment: [A, B, C, D]", directory, Map.of());
 
         assertThat(project.stack("shop").getServices(0).getSpec().getTask().getContainer().getEnvList())
                 .containsExactly("A=#x", "B=a\t#b", "C=\007\b\f\013A\\0", "D=\\0101");
@@ -171,6 +171,6 @@ class ChecksTest {
 
     private List<String> errors(String yaml) {
         return assertThatExceptionOfType(ComposeException.class)
-                .isThrownBy(() -> Sample.piped(yaml, folder, Map.of()).check()).actual().lines();
+                .isThrownBy(() -> SampleStack.piped(yaml, directory, Map.of()).check()).actual().lines();
     }
 }

@@ -24,61 +24,61 @@ class ComposeFuzzTest {
     private static final Fuzz FUZZ = Fuzz.refusing(ComposeException.class);
 
     @Test
-    void takesOrRefusesSpoiltFiles(@TempDir Path folder) throws IOException {
-        FUZZ.texts(texts(), yaml -> read(yaml, folder));
+    void takesOrRefusesSpoiltFiles(@TempDir Path directory) throws IOException {
+        FUZZ.texts(texts(), yaml -> read(yaml, directory));
     }
 
     /** Spoilt text is seldom YAML. Here it always is, with parts of other files in any place. */
     @Test
-    void takesOrRefusesAnythingInAnyPlace(@TempDir Path folder) throws IOException {
-        List<Value> documents =
-                texts().stream().map(text -> YamlReader.read("sample", text, new Budget()).getFirst()).toList();
-        List<Value> parts = documents.stream().flatMap(ComposeFuzzTest::parts).toList();
+    void takesOrRefusesAnythingInAnyPlace(@TempDir Path directory) throws IOException {
+        List<YamlValue> documents =
+                texts().stream().map(text -> YamlReader.read("sample", text, new ExpansionBudget()).getFirst()).toList();
+        List<YamlValue> parts = documents.stream().flatMap(ComposeFuzzTest::parts).toList();
         for (int run = 0; run < Fuzz.runs(); run++) {
             Random random = Fuzz.random(run);
-            Value document = documents.get(random.nextInt(documents.size()));
+            YamlValue document = documents.get(random.nextInt(documents.size()));
             String earlier = random.nextBoolean() ? YamlWriter.write(document) + "---\n" : "";
             FUZZ.texts(List.of(earlier + YamlWriter.write(mixed(document, parts, random))), 0,
-                    yaml -> read(yaml, folder));
+                    yaml -> read(yaml, directory));
         }
     }
 
     @Test
-    void takesOrRefusesSpoiltVariables(@TempDir Path folder) throws IOException {
-        FUZZ.bytes(List.of(Files.readAllBytes(Sample.ROOT.resolve("compose/.env")),
-                Files.readAllBytes(Sample.ROOT.resolve("docker/parts/app.env"))), bytes -> {
-                    Files.write(folder.resolve("app.env"), bytes);
+    void takesOrRefusesSpoiltVariables(@TempDir Path directory) throws IOException {
+        FUZZ.bytes(List.of(Files.readAllBytes(SampleStack.ROOT.resolve("compose/.env")),
+                Files.readAllBytes(SampleStack.ROOT.resolve("docker/parts/app.env"))), bytes -> {
+                    Files.write(directory.resolve("app.env"), bytes);
                     read("services: {a: {image: a, env_file: app.env}, b: {image: b, env_file: [path: app.env]}}",
-                            folder);
+                            directory);
                 });
     }
 
     /** Of what is taken, the config is taken too, and is its own config. */
-    private static void read(String yaml, Path folder) {
-        ComposeProject project = Sample.piped(yaml, folder, Sample.SHELL);
+    private static void read(String yaml, Path directory) {
+        ComposeProject project = SampleStack.piped(yaml, directory, SampleStack.SHELL);
         if (!yaml.contains("file")) {
             project.check();
         }
         String config = project.config();
-        assertThatCode(() -> assertThat(Sample.piped(config, folder, Map.of()).config()).isEqualTo(config))
+        assertThatCode(() -> assertThat(SampleStack.piped(config, directory, Map.of()).config()).isEqualTo(config))
                 .doesNotThrowAnyException();
     }
 
     /** Without those that name files: spoilt, they would have anything on the machine read. */
     private static List<String> texts() throws IOException {
         List<String> texts = new ArrayList<>();
-        for (Sample sample : Sample.all()) {
+        for (SampleStack sample : SampleStack.all()) {
             texts.add(sample.text().replaceAll("(?m)^#.*\n", ""));
         }
         texts.removeIf(Pattern.compile("_file:|include:|extends:").asPredicate());
         return texts;
     }
 
-    private static Stream<Value> parts(Value value) {
+    private static Stream<YamlValue> parts(YamlValue value) {
         return Stream.concat(Stream.of(value), value.parts().stream().flatMap(ComposeFuzzTest::parts));
     }
 
-    private static Value mixed(Value value, List<Value> parts, Random random) {
+    private static YamlValue mixed(YamlValue value, List<YamlValue> parts, Random random) {
         if (random.nextInt(20) == 0) {
             return parts.get(random.nextInt(parts.size()));
         }

@@ -12,19 +12,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ComposeProjectTest {
-    private final Path folder;
+    private final Path directory;
 
-    ComposeProjectTest(@TempDir Path folder) throws IOException {
-        this.folder = folder;
-        Files.createDirectory(folder.resolve("app"));
+    ComposeProjectTest(@TempDir Path directory) throws IOException {
+        this.directory = directory;
+        Files.createDirectory(directory.resolve("app"));
     }
 
     @Test
     void takesVariablesFromBesideTheFileOrFromTheFilesGiven() throws IOException {
         String yaml = "name: ${A}-${B:-none}\nservices:\n  web: {image: web}";
-        Files.writeString(folder.resolve("app/.env"), "A=beside\nB=too");
-        Files.writeString(folder.resolve("first"), "A=first");
-        Files.writeString(folder.resolve("second"), "A=${A}-second");
+        Files.writeString(directory.resolve("app/.env"), "A=beside\nB=too");
+        Files.writeString(directory.resolve("first"), "A=first");
+        Files.writeString(directory.resolve("second"), "A=${A}-second");
 
         assertThat(load(yaml, true).name()).contains("beside-too");
         assertThat(load(yaml, true, "first", "second").name()).contains("first-second-none");
@@ -35,10 +35,10 @@ class ComposeProjectTest {
 
     @Test
     void readsSecretsOnlyForTheStackAndByteForByte() throws IOException {
-        Files.writeString(folder.resolve("app/.env"), "B=hunter2\nUNUSED=a$hunter2\nCOMPOSE_PROFILES=a, b");
+        Files.writeString(directory.resolve("app/.env"), "B=hunter2\nUNUSED=a$hunter2\nCOMPOSE_PROFILES=a, b");
         ComposeProject project = load(
                 "services: {web: {image: web, profiles: [b]}}\nsecrets: {a: {file: key}, b: {environment: B}}", true);
-        Files.writeString(folder.resolve("app/key"), "\uFEFF$B\r\n");
+        Files.writeString(directory.resolve("app/key"), "\uFEFF$B\r\n");
 
         assertThat(project.config() + project.warnings()).doesNotContain("hunter2");
         assertThat(project.stack("shop").getSecretsList()).map(secret -> secret.getData().toStringUtf8())
@@ -47,7 +47,7 @@ class ComposeProjectTest {
 
     @Test
     void namesBlanksThatStayInAValue() throws IOException {
-        Files.writeString(folder.resolve("app/web.env"), "A=1\nB=2 ");
+        Files.writeString(directory.resolve("app/web.env"), "A=1\nB=2 ");
 
         assertThat(load("services: {web: {image: web, env_file: web.env}}", true).warnings()).singleElement().asString()
                 .startsWith("app/web.env:2: quotes, comments and blanks at the end");
@@ -70,14 +70,14 @@ class ComposeProjectTest {
                 """;
         Map<String, String> shell = Map.of("N", "4");
 
-        assertThat(Sample.piped(load(yaml, false).config(), folder, shell).stack("shop"))
-                .isEqualTo(Sample.piped(yaml, folder, shell).stack("shop"));
+        assertThat(SampleStack.piped(load(yaml, false).config(), directory, shell).stack("shop"))
+                .isEqualTo(SampleStack.piped(yaml, directory, shell).stack("shop"));
     }
 
     private ComposeProject load(String yaml, boolean interpolate, String... envFiles) throws IOException {
-        Files.writeString(folder.resolve("app/compose.yml"), yaml);
+        Files.writeString(directory.resolve("app/compose.yml"), yaml);
         return ComposeProject.load(
-                new ComposeProject.Input(List.of("app/compose.yml"), InputStream.nullInputStream(), Map.of(), folder,
+                new ComposeProject.Input(List.of("app/compose.yml"), InputStream.nullInputStream(), Map.of(), directory,
                         List.of(envFiles), List.of(), interpolate));
     }
 }

@@ -41,10 +41,10 @@ class ComposeWriterTest {
     /** Managers find these out from the name. */
     private static final Set<String> DERIVED = Set.of("secret_id", "config_id", "template_driver");
 
-    private final Path folder;
+    private final Path directory;
 
-    ComposeWriterTest(@TempDir Path folder) {
-        this.folder = folder;
+    ComposeWriterTest(@TempDir Path directory) {
+        this.directory = directory;
     }
 
     @Test
@@ -57,9 +57,9 @@ class ComposeWriterTest {
                     .addServices(service("web", random).addDependsOn("shop_web")).build();
             StackSpec again = again(stack);
 
-            assertThat(Sample.specs(again)).as("run " + run).isEqualTo(Sample.specs(stack));
+            assertThat(SampleStack.specs(again)).as("run " + run).isEqualTo(SampleStack.specs(stack));
             assertThat(again.getServices(1).getDependsOnList()).containsExactly("shop_web");
-            Sample.specs(again).forEach(spec -> collect(spec, survived));
+            SampleStack.specs(again).forEach(spec -> collect(spec, survived));
         }
         assertThat(survived).containsAll(
                 fields(ServiceSpec.getDescriptor()).filter(field -> !DERIVED.contains(field.getName())).toList());
@@ -76,7 +76,7 @@ class ComposeWriterTest {
                         .mapToObj(run -> ByteString.copyFromUtf8("a\n".repeat(run % 2) + text(Fuzz.random(run)))))
                 .forEach(data -> {
                     StackSpec stack =
-                            Sample.piped("services: {web: {image: web}}", folder, Map.of()).stack("shop").toBuilder()
+                            SampleStack.piped("services: {web: {image: web}}", directory, Map.of()).stack("shop").toBuilder()
                                     .addConfigs(StackFile.newBuilder().setName("shop_site").setData(data)).build();
 
                     assertThat(again(stack).getConfigs(0).getData()).isEqualTo(data);
@@ -122,7 +122,7 @@ class ComposeWriterTest {
 
     private StackSpec again(StackSpec stack) {
         // Random specs need not be valid ones.
-        return Sample.piped(ComposeWriter.write(stack), folder, Map.of("A", "from the shell"))
+        return SampleStack.piped(ComposeWriter.write(stack), directory, Map.of("A", "from the shell"))
                 .stack("shop", (_, _) -> {});
     }
 

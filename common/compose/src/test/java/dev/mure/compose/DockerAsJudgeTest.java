@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("long")
 class DockerAsJudgeTest {
     private static final Optional<Path> CLIENT = Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
-            .map(folder -> Path.of(folder, "docker")).filter(Files::isExecutable).findFirst();
+            .map(directory -> Path.of(directory, "docker")).filter(Files::isExecutable).findFirst();
 
     @BeforeAll
     static void needsAClient(@TempDir Path scratch) throws Exception {
@@ -34,61 +34,61 @@ class DockerAsJudgeTest {
         assumeTrue(version.matches("(?s)Docker version (2[3-9]|[3-9]\\d)\\..*"), version);
     }
 
-    static List<Sample> samples() throws IOException {
-        return Sample.in("docker");
+    static List<SampleStack> samples() throws IOException {
+        return SampleStack.in("docker");
     }
 
     @ParameterizedTest
     @MethodSource("samples")
-    void deploysTheSameSpecs(Sample sample, @TempDir Path scratch) throws Exception {
-        assertThat(Sample.specs(sample.stack())).isEqualTo(deployed(sample.files(), sample.folder(), scratch));
+    void deploysTheSameSpecs(SampleStack sample, @TempDir Path scratch) throws Exception {
+        assertThat(SampleStack.specs(sample.stack())).isEqualTo(deployed(sample.files(), sample.directory(), scratch));
     }
 
     @ParameterizedTest
     @MethodSource("samples")
-    void deploysTheSameFromOurConfig(Sample sample, @TempDir Path scratch) throws Exception {
+    void deploysTheSameFromOurConfig(SampleStack sample, @TempDir Path scratch) throws Exception {
         Files.writeString(scratch.resolve("all.yml"), sample.load(true).config());
 
-        assertThat(deployed(List.of("all.yml"), scratch, scratch)).isEqualTo(Sample.specs(sample.stack()));
+        assertThat(deployed(List.of("all.yml"), scratch, scratch)).isEqualTo(SampleStack.specs(sample.stack()));
     }
 
     @ParameterizedTest
     @MethodSource("samples")
-    void printsAConfigThatMeansTheSame(Sample sample, @TempDir Path scratch) throws Exception {
-        String config = docker(sample.folder(), scratch, List.of("-H", "unix://" + scratch.resolve("none"), "stack",
+    void printsAConfigThatMeansTheSame(SampleStack sample, @TempDir Path scratch) throws Exception {
+        String config = docker(sample.directory(), scratch, List.of("-H", "unix://" + scratch.resolve("none"), "stack",
                 "config", "-c", String.join(",", sample.files())));
         // It does not write dollar signs so that they can be read again.
         String escaped =
-                YamlWriter.write(Interpolation.escaped(YamlReader.read("config", config, new Budget()).getFirst()));
-        StackSpec judged = Sample.piped(escaped, sample.folder(), Map.of()).stack(Sample.STACK);
+                YamlWriter.write(Interpolation.escaped(YamlReader.read("config", config, new ExpansionBudget()).getFirst()));
+        StackSpec judged = SampleStack.piped(escaped, sample.directory(), Map.of()).stack(SampleStack.STACK);
 
-        assertThat(Sample.specs(sample.stack())).isEqualTo(Sample.specs(judged));
+        assertThat(SampleStack.specs(sample.stack())).isEqualTo(SampleStack.specs(judged));
         assertThat(sample.stack().toBuilder().clearServices().build())
                 .isEqualTo(judged.toBuilder().clearServices().build());
     }
 
-    private static List<ServiceSpec> deployed(List<String> files, Path folder, Path scratch) throws Exception {
+    private static List<ServiceSpec> deployed(List<String> files, Path directory, Path scratch) throws Exception {
         try (RecordingSwarm swarm = new RecordingSwarm()) {
-            docker(folder, scratch, List.of("-H", swarm.address(), "stack", "deploy", "--resolve-image", "never", "-c",
-                    String.join(",", files), Sample.STACK));
+            docker(directory, scratch, List.of("-H", swarm.address(), "stack", "deploy", "--resolve-image", "never", "-c",
+                    String.join(",", files), SampleStack.STACK));
             StackSpec.Builder stack = swarm.received().toBuilder();
             for (StackService.Builder service : stack.getServicesBuilderList()) {
                 // To managers an image is the same with and without it.
                 ContainerSpec.Builder container = service.getSpecBuilder().getTaskBuilder().getContainerBuilder();
                 container.setImage(container.getImage().replace(":latest", ""));
             }
-            return Sample.specs(stack.build());
+            return SampleStack.specs(stack.build());
         }
     }
 
-    private static String docker(Path folder, Path scratch, List<String> arguments) throws Exception {
+    private static String docker(Path directory, Path scratch, List<String> arguments) throws Exception {
         Path output = scratch.resolve("output");
         Path errors = scratch.resolve("errors");
         ProcessBuilder command = new ProcessBuilder(CLIENT.orElseThrow().toString(), "--config", scratch.toString())
-                .directory(folder.toFile()).redirectOutput(output.toFile()).redirectError(errors.toFile());
+                .directory(directory.toFile()).redirectOutput(output.toFile()).redirectError(errors.toFile());
         command.command().addAll(arguments);
         command.environment().clear();
-        command.environment().putAll(Sample.SHELL);
+        command.environment().putAll(SampleStack.SHELL);
         Process process = command.start();
         try {
             assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();

@@ -21,10 +21,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RefusalsTest {
     private static final String WEB = "services:\n  web:\n    image: web\n";
 
-    private final Path folder;
+    private final Path directory;
 
-    RefusalsTest(@TempDir Path folder) {
-        this.folder = folder;
+    RefusalsTest(@TempDir Path directory) {
+        this.directory = directory;
     }
 
     @ParameterizedTest
@@ -74,10 +74,10 @@ class RefusalsTest {
 
     @Test
     void refusesWhatIsNoStack() throws IOException {
-        Files.writeString(folder.resolve("a.yml"), "include: [a.yml]");
-        Files.writeString(folder.resolve("b.yml"), WEB);
-        Files.writeString(folder.resolve("c.yml"), WEB + "    user: c");
-        Files.writeString(folder.resolve("latin.yml"), "\n# Grüße", StandardCharsets.ISO_8859_1);
+        Files.writeString(directory.resolve("a.yml"), "include: [a.yml]");
+        Files.writeString(directory.resolve("b.yml"), WEB);
+        Files.writeString(directory.resolve("c.yml"), WEB + "    user: c");
+        Files.writeString(directory.resolve("latin.yml"), "\n# Grüße", StandardCharsets.ISO_8859_1);
 
         assertThat(refusal("")).startsWith("standard input: has no services");
         assertThat(refusal("```yaml\n" + WEB)).endsWith(":1: not valid YAML: remove the lines with ```");
@@ -105,7 +105,7 @@ class RefusalsTest {
         "    environment: {A: '${hunter2'}", "    command: login 'hunter2", "secrets: {a: hunter2}",
         "secrets: {a: {content: hunter2}}", "secrets: {a: {environment: hunter2}}", "    env_file: broken.env"})
     void keepsPasswordsToItself(String line) throws IOException {
-        Files.writeString(folder.resolve("broken.env"), "A hunter2");
+        Files.writeString(directory.resolve("broken.env"), "A hunter2");
 
         assertThat(refusal(WEB + line)).doesNotContain("hunter2");
     }
@@ -113,7 +113,7 @@ class RefusalsTest {
     @Test
     void refusesWhatGrowsPastTheLimits() throws IOException {
         String tooMuch = "more than 200000 values or 32 MiB";
-        assertThat(refusal("#".repeat(Budget.MAX_FILE_BYTES + 1))).endsWith("it has more than 8388608 bytes");
+        assertThat(refusal("#".repeat(ExpansionBudget.MAX_FILE_BYTES + 1))).endsWith("it has more than 8388608 bytes");
         assertThat(refusal("[".repeat(100_000))).contains("nested more than 50 deep");
         assertThat(refusal("name: " + "${A:-".repeat(100_000))).contains("nested more than 50 deep");
         assertThat(refusal("x-0: &a0 x\n" + lines(40, "x-NEXT: &aNEXT [*aTHIS, *aTHIS]"))).contains(tooMuch);
@@ -125,14 +125,14 @@ class RefusalsTest {
                 + lines(1000, "      aTHIS: b"))).contains(tooMuch);
 
         for (int i = 0; i <= 30; i++) {
-            Files.writeString(folder.resolve(i + ".yml"), i == 30 ? "" : "include: [%d.yml, %<d.yml]".formatted(i + 1));
+            Files.writeString(directory.resolve(i + ".yml"), i == 30 ? "" : "include: [%d.yml, %<d.yml]".formatted(i + 1));
         }
         assertThat(refusal("include: [0.yml]")).contains(tooMuch);
 
-        Files.write(folder.resolve("large"), new byte[2 << 20]);
+        Files.write(directory.resolve("large"), new byte[2 << 20]);
         assertThat(refusal(WEB + "configs: {a: {file: large}}")).contains("large has more than 1 MiB");
 
-        Files.writeString(folder.resolve(".env"), "A=a\n" + lines(60, "A=$A$A"));
+        Files.writeString(directory.resolve(".env"), "A=a\n" + lines(60, "A=$A$A"));
         assertThat(refusal(WEB)).startsWith(".env:").contains(tooMuch);
     }
 
@@ -141,7 +141,7 @@ class RefusalsTest {
         String yaml = "x-all: &all {image: web}\nservices:\n  s3000: *all\n"
                 + lines(3000, "  sTHIS: {<<: *all, depends_on: [sNEXT]}");
 
-        assertThat(Sample.piped(yaml, folder, Map.of()).config().lines().filter(line -> line.endsWith("image: web")))
+        assertThat(SampleStack.piped(yaml, directory, Map.of()).config().lines().filter(line -> line.endsWith("image: web")))
                 .hasSize(3001);
         assertThat(refusal(yaml).lines()).as("more than managers take")
                 .allMatch(line -> line.startsWith("standard input:2: services: "))
@@ -156,6 +156,6 @@ class RefusalsTest {
 
     private String refusal(String yaml) {
         return String.valueOf(assertThatExceptionOfType(ComposeException.class)
-                .isThrownBy(() -> Sample.piped(yaml, folder, Map.of()).stack(Sample.STACK)).actual().getMessage());
+                .isThrownBy(() -> SampleStack.piped(yaml, directory, Map.of()).stack(SampleStack.STACK)).actual().getMessage());
     }
 }

@@ -18,13 +18,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SamplesTest {
-    static List<Sample> samples() throws IOException {
-        return Sample.all();
+    static List<SampleStack> samples() throws IOException {
+        return SampleStack.all();
     }
 
     @ParameterizedTest
     @MethodSource("samples")
-    void meansWhatItsFirstLinesSay(Sample sample) throws IOException {
+    void meansWhatItsFirstLinesSay(SampleStack sample) throws IOException {
         String meaning = sample.meaning();
         List<String> warnings = sample.load(true).warnings();
 
@@ -36,20 +36,20 @@ class SamplesTest {
 
     @ParameterizedTest
     @MethodSource("samples")
-    void itsConfigMeansTheSameAnywhere(Sample sample, @TempDir Path elsewhere) throws IOException {
-        ComposeProject again = Sample.piped(sample.load(true).config(), elsewhere, Map.of("TOKEN", "open#sesame"));
+    void itsConfigMeansTheSameAnywhere(SampleStack sample, @TempDir Path elsewhere) throws IOException {
+        ComposeProject again = SampleStack.piped(sample.load(true).config(), elsewhere, Map.of("TOKEN", "open#sesame"));
 
-        assertThat(again.stack(Sample.STACK)).isEqualTo(sample.stack());
+        assertThat(again.stack(SampleStack.STACK)).isEqualTo(sample.stack());
     }
 
     @ParameterizedTest
     @MethodSource("samples")
-    void itsExportChangesNothing(Sample sample, @TempDir Path elsewhere) throws IOException {
+    void itsExportChangesNothing(SampleStack sample, @TempDir Path elsewhere) throws IOException {
         StackSpec stack = sample.stack();
         String export = ComposeWriter.write(stack);
-        StackSpec again = Sample.piped(export, elsewhere, Map.of()).stack(Sample.STACK);
+        StackSpec again = SampleStack.piped(export, elsewhere, Map.of()).stack(SampleStack.STACK);
 
-        assertThat(Sample.specs(again)).isEqualTo(Sample.specs(stack));
+        assertThat(SampleStack.specs(again)).isEqualTo(SampleStack.specs(stack));
         assertThat(again.toBuilder().clearServices().build())
                 .isEqualTo(stack.toBuilder().clearServices().clearSecrets().build());
         assertThat(export.contains("x-mure")).as(export)
@@ -59,9 +59,9 @@ class SamplesTest {
     @ParameterizedTest
     @ValueSource(strings = {"CRLF", "CR", "UTF-8", "UTF-16LE", "UTF-16BE", "blank lines"})
     void meansTheSameHoweverItWasSaved(String how, @TempDir Path copy) throws IOException {
-        try (Stream<Path> files = Files.walk(Sample.ROOT)) {
+        try (Stream<Path> files = Files.walk(SampleStack.ROOT)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                Path target = copy.resolve(Sample.ROOT.relativize(file));
+                Path target = copy.resolve(SampleStack.ROOT.relativize(file));
                 Files.createDirectories(target.getParent());
                 Files.write(target,
                         file.toString().matches(".*\\.(yml|env)")
@@ -70,8 +70,8 @@ class SamplesTest {
             }
         }
         assertThat(samples()).hasSizeGreaterThanOrEqualTo(50);
-        for (Sample sample : samples()) {
-            assertThat(new Sample(copy, sample.folderName(), sample.name()).meaning()).isEqualTo(sample.meaning());
+        for (SampleStack sample : samples()) {
+            assertThat(new SampleStack(copy, sample.directoryName(), sample.name()).meaning()).isEqualTo(sample.meaning());
         }
     }
 

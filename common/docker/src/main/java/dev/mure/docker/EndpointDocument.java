@@ -1,6 +1,6 @@
 package dev.mure.docker;
 
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.ServiceSpec;
@@ -15,13 +15,13 @@ import java.util.TreeMap;
 public final class EndpointDocument {
     private EndpointDocument() {}
 
-    public static Document of(ServiceView service, List<NetworkView> networks) {
+    public static TemplateObject of(ServiceView service, List<NetworkView> networks) {
         ServiceSpec spec = service.getSpec();
-        Document document = new Document().put("Spec", wanted(spec));
+        TemplateObject document = new TemplateObject().put("Spec", wanted(spec));
         putUnlessEmpty(document, "Ports", ports(spec));
         List<Object> addresses = new ArrayList<>();
         virtualIps(service.getId(), networks).forEach((network, address) -> addresses
-                .add(new Document().put("NetworkID", network).put("Addr", address)));
+                .add(new TemplateObject().put("NetworkID", network).put("Addr", address)));
         putUnlessEmpty(document, "VirtualIPs", addresses);
         return document;
     }
@@ -40,8 +40,8 @@ public final class EndpointDocument {
     }
 
     /** As it was asked for. */
-    public static Document wanted(ServiceSpec spec) {
-        Document document = new Document().put("Mode", mode(spec));
+    public static TemplateObject wanted(ServiceSpec spec) {
+        TemplateObject document = new TemplateObject().put("Mode", mode(spec));
         putUnlessEmpty(document, "Ports", ports(spec));
         if (spec.getEndpoint().hasShutdownDelay()) {
             document.put("ShutdownDelay", DockerText.of(spec.getEndpoint().getShutdownDelay()).toNanos());
@@ -61,7 +61,7 @@ public final class EndpointDocument {
         return documents;
     }
 
-    private static void putUnlessEmpty(Document document, String name, List<Object> list) {
+    private static void putUnlessEmpty(TemplateObject document, String name, List<Object> list) {
         if (list.isEmpty()) {
             document.leaveOut(name, null);
         } else {

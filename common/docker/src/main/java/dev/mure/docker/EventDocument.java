@@ -1,6 +1,6 @@
 package dev.mure.docker;
 
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.Event;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,14 +23,14 @@ public final class EventDocument {
 
     private EventDocument() {}
 
-    public static Document of(Event event) {
+    public static TemplateObject of(Event event) {
         long seconds = event.getAt().getSeconds();
         long nanos = seconds * NANOS + event.getAt().getNanos();
-        return new Document()
+        return new TemplateObject()
                 .put("Type", event.getType())
                 .put("Action", event.getAction())
-                .put("Actor", new Document().put("ID", event.getId()).put("Attributes",
-                        Labels.map(event.getAttributesList())))
+                .put("Actor", new TemplateObject().put("ID", event.getId()).put("Attributes",
+                        LabelJson.map(event.getAttributesList())))
                 .put("scope", SCOPE)
                 .put("time", seconds)
                 .put("timeNano", nanos)

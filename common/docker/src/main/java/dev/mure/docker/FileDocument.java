@@ -1,6 +1,6 @@
 package dev.mure.docker;
 
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.FileView;
 import java.util.Base64;
@@ -9,18 +9,18 @@ import java.util.Base64;
 public final class FileDocument {
     private FileDocument() {}
 
-    public static Document of(FileView file, FileKind kind) {
-        Document spec = new Document().put("Name", file.getName()).put("Labels", Labels.map(file.getLabelsList()));
+    public static TemplateObject of(FileView file, FileKind kind) {
+        TemplateObject spec = new TemplateObject().put("Name", file.getName()).put("Labels", LabelJson.map(file.getLabelsList()));
         if (kind == FileKind.FILE_KIND_CONFIG) {
             spec.put("Data", Base64.getEncoder().encodeToString(file.getData().toByteArray()));
         }
-        Document templating = new Document().put("Name", file.getTemplateDriver());
+        TemplateObject templating = new TemplateObject().put("Name", file.getTemplateDriver());
         if (file.getTemplateDriver().isEmpty()) {
             spec.leaveOutObject("Templating", templating);
         } else {
             spec.put("Templating", templating);
         }
-        return new Document().put("ID", file.getId()).put("Version", new Document().put("Index", file.getVersion()))
+        return new TemplateObject().put("ID", file.getId()).put("Version", new TemplateObject().put("Index", file.getVersion()))
                 .put("CreatedAt", DockerText.of(file.getCreatedAt()))
                 .put("UpdatedAt", DockerText.of(file.getUpdatedAt()))
                 .put("Spec", spec);

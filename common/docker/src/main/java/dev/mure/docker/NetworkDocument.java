@@ -3,7 +3,7 @@ package dev.mure.docker;
 import com.google.protobuf.Timestamp;
 import dev.mure.node.docker.OverlayDescription;
 import dev.mure.node.docker.OverlayDescription.Pool;
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkService;
@@ -24,24 +24,24 @@ public final class NetworkDocument {
     private NetworkDocument() {}
 
     /** @param services whether they are in it */
-    public static Document of(NetworkView view, boolean services) {
+    public static TemplateObject of(NetworkView view, boolean services) {
         return of(view, services, view.getNetwork().getNetwork().getSentAddressing());
     }
 
     /** Without the address settings that a client of Docker's sent and that have no effect. */
-    public static Document inEffect(NetworkView view, boolean services) {
+    public static TemplateObject inEffect(NetworkView view, boolean services) {
         return of(view, services, SentAddressing.getDefaultInstance());
     }
 
-    private static Document of(NetworkView view, boolean services, SentAddressing sent) {
+    private static TemplateObject of(NetworkView view, boolean services, SentAddressing sent) {
         NamedObject object = view.getNetwork();
         Network network = object.getNetwork();
         Timestamp created = object.getMeta().getCreatedAt();
         Pool pool = new Pool(network.getSubnet(), sent.getIpRange(), sent.getGateway(),
-                Labels.map(sent.getAuxiliaryAddressesList()));
-        Document document = new OverlayDescription(object.getId(), object.getName(),
+                LabelJson.map(sent.getAuxiliaryAddressesList()));
+        TemplateObject document = new OverlayDescription(object.getId(), object.getName(),
                 Instant.ofEpochSecond(created.getSeconds(), created.getNanos()), pool, network.getInternal(),
-                network.getAttachable(), Labels.map(network.getOptionsList()), Labels.map(object.getLabelsList()))
+                network.getAttachable(), LabelJson.map(network.getOptionsList()), LabelJson.map(object.getLabelsList()))
                 .toDocument();
         return services
                 ? document.put("Services", services(view.getServicesList()))
@@ -53,12 +53,12 @@ public final class NetworkDocument {
         for (NetworkService service : services) {
             List<Object> tasks = new ArrayList<>();
             for (NetworkTask task : service.getTasksList()) {
-                tasks.add(new Document()
+                tasks.add(new TemplateObject()
                         .put("Name", service.getName() + "." + task.getSlot() + "." + task.getId())
                         .put("EndpointIP", task.getAddress())
-                        .put("Info", new Document().put("Host", task.getNodeName())));
+                        .put("Info", new TemplateObject().put("Host", task.getNodeName())));
             }
-            documents.put(service.getName(), new Document().put("VIP", service.getVirtualIp()).put("Tasks", tasks));
+            documents.put(service.getName(), new TemplateObject().put("VIP", service.getVirtualIp()).put("Tasks", tasks));
         }
         return documents;
     }

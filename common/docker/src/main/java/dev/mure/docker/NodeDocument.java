@@ -1,6 +1,6 @@
 package dev.mure.docker;
 
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ClosedPort;
 import dev.mure.v1.MachineRange;
@@ -15,11 +15,11 @@ import java.util.List;
 public final class NodeDocument {
     private NodeDocument() {}
 
-    public static Document of(NodeView view) {
+    public static TemplateObject of(NodeView view) {
         Node node = view.getNode();
-        Document document = new Document();
+        TemplateObject document = new TemplateObject();
         document.put("ID", node.getId());
-        document.put("Version", new Document().put("Index", node.getSpecVersion()));
+        document.put("Version", new TemplateObject().put("Index", node.getSpecVersion()));
         document.put("CreatedAt", DockerText.of(node.getMeta().getCreatedAt()));
         document.put("UpdatedAt", DockerText.of(node.getMeta().getUpdatedAt()));
         document.put("Spec", spec(node));
@@ -38,10 +38,10 @@ public final class NodeDocument {
         return document;
     }
 
-    private static Document spec(Node node) {
-        Document document = new Document();
+    private static TemplateObject spec(Node node) {
+        TemplateObject document = new TemplateObject();
         document.put("Name", node.getName());
-        document.put("Labels", Labels.map(node.getLabelsList()));
+        document.put("Labels", LabelJson.map(node.getLabelsList()));
         document.put("Role", isManager(node) ? "manager" : "worker");
         document.put("Availability", DockerText.of(node.getAvailability()));
         return document;
@@ -52,20 +52,20 @@ public final class NodeDocument {
         return node.hasManager() || node.getEnrolment().getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER;
     }
 
-    private static Document description(Node node) {
+    private static TemplateObject description(Node node) {
         NodeDescription description = node.getDescription();
-        Document platform = new Document();
+        TemplateObject platform = new TemplateObject();
         platform.put("Architecture", description.getArchitecture());
         platform.put("OS", description.getOs());
-        Document resources = new Document();
+        TemplateObject resources = new TemplateObject();
         resources.put("NanoCPUs", description.getNanoCpus());
         resources.put("MemoryBytes", description.getMemoryBytes());
-        Document engine = new Document();
+        TemplateObject engine = new TemplateObject();
         engine.put("EngineVersion", description.getEngineVersion());
         if (description.getEngineLabelsCount() > 0) {
-            engine.put("Labels", Labels.map(description.getEngineLabelsList()));
+            engine.put("Labels", LabelJson.map(description.getEngineLabelsList()));
         } else {
-            engine.leaveOut("Labels", Labels.map(List.of()));
+            engine.leaveOut("Labels", LabelJson.map(List.of()));
         }
         engine.put("Runtime", description.getRuntime());
         if (description.getMureVersion().isEmpty()) {
@@ -80,7 +80,7 @@ public final class NodeDocument {
         }
         putUnlessEmpty(engine, "Unsupported", description.getUnsupportedList());
         putUnlessEmpty(engine, "Ignored", description.getIgnoredList());
-        Document document = new Document();
+        TemplateObject document = new TemplateObject();
         document.put("Hostname", description.getHostname());
         document.put("Platform", platform);
         document.put("Resources", resources);
@@ -92,7 +92,7 @@ public final class NodeDocument {
         }
         List<Object> closed = new ArrayList<>();
         for (ClosedPort port : description.getClosedPortsList()) {
-            closed.add(new Document().put("Protocol", DockerText.of(port.getProtocol())).put("Port", port.getNumber())
+            closed.add(new TemplateObject().put("Protocol", DockerText.of(port.getProtocol())).put("Port", port.getNumber())
                     .put("Reason", port.getReason()));
         }
         if (closed.isEmpty()) {
@@ -104,7 +104,7 @@ public final class NodeDocument {
     }
 
     /** Fields of services that the runtime can't do or passes over. */
-    private static void putUnlessEmpty(Document document, String key, List<String> fields) {
+    private static void putUnlessEmpty(TemplateObject document, String key, List<String> fields) {
         if (fields.isEmpty()) {
             document.leaveOut(key, null);
         } else {
@@ -112,8 +112,8 @@ public final class NodeDocument {
         }
     }
 
-    private static Document status(Node node) {
-        Document document = new Document();
+    private static TemplateObject status(Node node) {
+        TemplateObject document = new TemplateObject();
         document.put("State", DockerText.of(node.getState()));
         if (!node.getMessage().isEmpty()) {
             document.put("Message", node.getMessage());
@@ -124,8 +124,8 @@ public final class NodeDocument {
     }
 
     /** Its part in the networks of services: a number, from which its addresses follow, or why it has none. */
-    private static Document networks(Node node) {
-        Document document = new Document().put("MeshNumber", node.getMeshNumber());
+    private static TemplateObject networks(Node node) {
+        TemplateObject document = new TemplateObject().put("MeshNumber", node.getMeshNumber());
         NetworkMembership membership = node.getDescription().getNetworks();
         String trouble = membership.getTrouble().isEmpty() ? detour(membership) : membership.getTrouble();
         return trouble.isEmpty() ? document.leaveOut("Trouble", "") : document.put("Trouble", trouble);
@@ -141,8 +141,8 @@ public final class NodeDocument {
                 .orElse("");
     }
 
-    private static Document managerStatus(NodeView view) {
-        Document document = new Document();
+    private static TemplateObject managerStatus(NodeView view) {
+        TemplateObject document = new TemplateObject();
         if (view.getLeader()) {
             document.put("Leader", true);
         } else {

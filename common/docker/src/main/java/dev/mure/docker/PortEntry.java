@@ -1,6 +1,6 @@
 package dev.mure.docker;
 
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
@@ -62,7 +62,7 @@ public record PortEntry(boolean everywhere, PortConfig.Protocol protocol, int ta
     }
 
     /** As Docker's JSON has it. */
-    Document document() {
+    TemplateObject document() {
         return everywhere ? SpecDocument.of(onEveryNode()).put("PublishMode", mode()) : SpecDocument.of(onTaskNodes());
     }
 

@@ -1,6 +1,6 @@
 package dev.mure.docker;
 
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
@@ -14,10 +14,10 @@ import java.util.List;
 public final class ServiceDocument {
     private ServiceDocument() {}
 
-    public static Document of(ServiceView service, List<NetworkView> networks) {
-        Document document = new Document();
+    public static TemplateObject of(ServiceView service, List<NetworkView> networks) {
+        TemplateObject document = new TemplateObject();
         document.put("ID", service.getId());
-        document.put("Version", new Document().put("Index", service.getSpecVersion()));
+        document.put("Version", new TemplateObject().put("Index", service.getSpecVersion()));
         document.put("Revision", service.getRevision());
         document.put("CreatedAt", DockerText.of(service.getMeta().getCreatedAt()));
         document.put("UpdatedAt", DockerText.of(service.getMeta().getUpdatedAt()));
@@ -34,14 +34,14 @@ public final class ServiceDocument {
     }
 
     /** What it is to be. */
-    public static Document spec(ServiceSpec spec) {
-        Document document = SpecDocument.of(spec);
+    public static TemplateObject spec(ServiceSpec spec) {
+        TemplateObject document = SpecDocument.of(spec);
         document.object("TaskTemplate").put("Runtime", "container");
         return document.put("EndpointSpec", EndpointDocument.wanted(spec));
     }
 
-    private static Document updateStatus(Rollout rollout) {
-        Document document = new Document();
+    private static TemplateObject updateStatus(Rollout rollout) {
+        TemplateObject document = new TemplateObject();
         document.put("State", DockerText.of(rollout.getState()));
         document.put("StartedAt", DockerText.of(rollout.getStartedAt()));
         if (rollout.hasCompletedAt()) {
@@ -54,8 +54,8 @@ public final class ServiceDocument {
     }
 
     /** What Docker does not know of a rollout. */
-    private static Document rollout(Rollout rollout) {
-        Document document = new Document();
+    private static TemplateObject rollout(Rollout rollout) {
+        TemplateObject document = new TemplateObject();
         document.put("FromRevision", rollout.getFromRevision());
         document.put("ToRevision", rollout.getToRevision());
         if (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_UNSPECIFIED) {
@@ -71,8 +71,8 @@ public final class ServiceDocument {
         return document;
     }
 
-    private static Document failure(RolloutFailure failure) {
-        Document document = new Document();
+    private static TemplateObject failure(RolloutFailure failure) {
+        TemplateObject document = new TemplateObject();
         document.put("TaskID", failure.getTaskId());
         document.put("Slot", failure.getSlot());
         document.put("NodeID", failure.getNodeId());

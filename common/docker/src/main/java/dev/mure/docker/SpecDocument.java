@@ -5,7 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.DockerOptions;
 import dev.mure.v1.Label;
 import dev.mure.v1.Share;
@@ -21,8 +21,8 @@ public final class SpecDocument {
 
     private SpecDocument() {}
 
-    public static Document of(Message part) {
-        Document document = new Document();
+    public static TemplateObject of(Message part) {
+        TemplateObject document = new TemplateObject();
         for (FieldDescriptor field : part.getDescriptorForType().getFields()) {
             OneofDescriptor choice = field.getRealContainingOneof();
             if (choice == null) {
@@ -34,7 +34,7 @@ public final class SpecDocument {
         return document;
     }
 
-    private static void put(Document document, Message part, FieldDescriptor field) {
+    private static void put(TemplateObject document, Message part, FieldDescriptor field) {
         String name = name(field);
         if (name.equals(ELSEWHERE)) {
             return;
@@ -42,7 +42,7 @@ public final class SpecDocument {
         Object value = value(part, field);
         if (field.getOptions().getExtension(DockerOptions.dockerAlways) || !isEmpty(part, field)) {
             document.put(name, value);
-        } else if (value instanceof Document shape) {
+        } else if (value instanceof TemplateObject shape) {
             document.leaveOutObject(name, shape);
         } else {
             document.leaveOut(name, value instanceof List || value instanceof Map ? null : value);
@@ -50,10 +50,10 @@ public final class SpecDocument {
     }
 
     /** {@code "Mode": {"Replicated": {"Replicas": 3}}}. */
-    private static Document choice(Message part, OneofDescriptor choice) {
-        Document document = new Document();
+    private static TemplateObject choice(Message part, OneofDescriptor choice) {
+        TemplateObject document = new TemplateObject();
         for (FieldDescriptor field : choice.getFields()) {
-            Document value = of((Message) part.getField(field));
+            TemplateObject value = of((Message) part.getField(field));
             if (part.hasField(field)) {
                 document.put(name(field), value);
             } else {
@@ -85,7 +85,7 @@ public final class SpecDocument {
             return value(value);
         }
         if (isLabels(field)) {
-            return Labels.map(list.stream().map(Label.class::cast).toList());
+            return LabelJson.map(list.stream().map(Label.class::cast).toList());
         }
         List<@Nullable Object> values = new ArrayList<>();
         for (Object element : list) {

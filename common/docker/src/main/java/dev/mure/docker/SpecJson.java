@@ -7,7 +7,7 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
-import dev.mure.node.template.Json;
+import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.SentField;
 import dev.mure.v1.ServiceSpec;
@@ -57,7 +57,7 @@ public final class SpecJson {
     public static SpecJson sent(JsonObject body) throws InvalidFieldException {
         JsonObject json = ServiceTypes.SPEC.normalize(body, "").getAsJsonObject();
         // Old clients have the networks beside the task template.
-        JsonElement networks = ServiceTypes.NETWORKS.normalize(new Fields(body).get(NETWORKS), NETWORKS);
+        JsonElement networks = ServiceTypes.NETWORKS.normalize(new JsonObjectReader(body).get(NETWORKS), NETWORKS);
         if (!json.getAsJsonObject(TASK).has(NETWORKS)) {
             json.getAsJsonObject(TASK).add(NETWORKS, networks);
         }
@@ -70,7 +70,7 @@ public final class SpecJson {
      * @param slots as for {@link RoundTrip#shown}
      */
     public static SpecJson of(ServiceSpec spec, int slots) {
-        String text = Json.compact(ServiceDocument.spec(RoundTrip.shown(spec, slots)));
+        String text = JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.shown(spec, slots)));
         return normalized(JsonParser.parseString(text).getAsJsonObject());
     }
 
@@ -218,7 +218,7 @@ public final class SpecJson {
         return published;
     }
 
-    /** The spec as a tree for {@link Json}. */
+    /** The spec as a tree for {@link JsonTreeWriter}. */
     public Map<String, @Nullable Object> tree() {
         return JsonValues.tree(json);
     }

@@ -10,7 +10,7 @@ import static dev.mure.docker.GoType.value;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,7 @@ public final class SwarmSettings {
     }
 
     /** Puts stored settings into a swarm's spec, whose own values remain where none was sent. */
-    public static Document into(Document spec, String stored) {
+    public static TemplateObject into(TemplateObject spec, String stored) {
         JsonObject settings = parse(stored);
         for (String part : settings.keySet()) {
             Map<String, @Nullable Object> values = JsonValues.tree(settings.getAsJsonObject(part));

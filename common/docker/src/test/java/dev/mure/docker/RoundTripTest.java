@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.TextFormat;
-import dev.mure.node.template.Json;
+import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
 import java.util.Set;
@@ -43,7 +43,7 @@ class RoundTripTest {
 
     /** As a client reads it. */
     private static JsonObject json() {
-        return JsonParser.parseString(Json.compact(ServiceDocument.spec(SHOWN))).getAsJsonObject();
+        return JsonParser.parseString(JsonTreeWriter.compact(ServiceDocument.spec(SHOWN))).getAsJsonObject();
     }
 
     private static ServiceSpec returned(JsonObject json) throws InvalidFieldException {

@@ -7,7 +7,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.mure.node.template.Json;
+import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.SentField;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
@@ -57,7 +57,7 @@ class SpecJsonTest {
     @Test
     void showsEveryFieldOfTheSchemaThatDockerHas() {
         Set<String> inSchema =
-                paths("", JsonParser.parseString(Json.compact(ServiceDocument.spec(RoundTrip.shown(EVERYTHING, 1)))));
+                paths("", JsonParser.parseString(JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.shown(EVERYTHING, 1)))));
         // One message of the schema serves for limits and reservations.
         inSchema.removeIf(path -> path.contains("Limits.GenericResources") || path.contains("Reservations.Pids"));
 

@@ -64,7 +64,7 @@ public final class Fuzz {
             feed(parser, text, -1);
         }
         for (int run = 0; run < runs; run++) {
-            feed(parser, new Spoilt(random(run)).text(good), run);
+            feed(parser, new InputMutator(random(run)).text(good), run);
         }
     }
 
@@ -79,7 +79,7 @@ public final class Fuzz {
             feed(parser, bytes, -1);
         }
         for (int run = 0; run < runs; run++) {
-            feed(parser, new Spoilt(random(run)).bytes(good), run);
+            feed(parser, new InputMutator(random(run)).bytes(good), run);
         }
     }
 

@@ -9,14 +9,14 @@ public final class Deadline {
     private final LongSupplier nanoTime;
     private final long end;
 
-    private Deadline(Duration patience, LongSupplier nanoTime) {
+    private Deadline(Duration timeout, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
-        end = nanoTime.getAsLong() + patience.toNanos();
+        end = nanoTime.getAsLong() + timeout.toNanos();
     }
 
     /** So long from now. */
-    public static Deadline in(Duration patience) {
-        return in(patience, System::nanoTime);
+    public static Deadline in(Duration timeout) {
+        return in(timeout, System::nanoTime);
     }
 
     /**
@@ -24,8 +24,8 @@ public final class Deadline {
      *
      * @param nanoTime as {@link System#nanoTime}
      */
-    public static Deadline in(Duration patience, LongSupplier nanoTime) {
-        return new Deadline(patience, nanoTime);
+    public static Deadline in(Duration timeout, LongSupplier nanoTime) {
+        return new Deadline(timeout, nanoTime);
     }
 
     public boolean isOver() {

@@ -23,7 +23,7 @@ public final class DurableFile {
     public static void replace(Path file, String content) throws IOException {
         Path temporary = writeBeside(file, content);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        syncFolder(folderOf(file));
+        syncDirectory(directoryOf(file));
     }
 
     /** The same for a file that is there, and that keeps its owner, group and permissions. */
@@ -40,7 +40,7 @@ public final class DurableFile {
         } finally {
             Files.deleteIfExists(temporary);
         }
-        syncFolder(folderOf(file));
+        syncDirectory(directoryOf(file));
     }
 
     /**
@@ -53,7 +53,7 @@ public final class DurableFile {
         try {
             // A hard link, unlike a rename, fails when the target exists.
             Files.createLink(file, temporary);
-            syncFolder(folderOf(file));
+            syncDirectory(directoryOf(file));
             return true;
         } catch (FileAlreadyExistsException e) {
             return false;
@@ -63,14 +63,14 @@ public final class DurableFile {
     }
 
     /** Makes the names in a folder survive a power loss. */
-    public static void syncFolder(Path folder) throws IOException {
-        try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+    public static void syncDirectory(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
 
     private static Path writeBeside(Path file, String content) throws IOException {
-        Path temporary = Files.createTempFile(folderOf(file), file.getFileName() + ".", ".tmp");
+        Path temporary = Files.createTempFile(directoryOf(file), file.getFileName() + ".", ".tmp");
         try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
             ByteBuffer bytes = ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8));
             while (bytes.hasRemaining()) {
@@ -78,12 +78,12 @@ public final class DurableFile {
             }
             channel.force(true);
         }
-        FolderOwner.take(temporary);
+        DirectoryOwner.take(temporary);
         return temporary;
     }
 
     /** The folder that a file is in. */
-    public static Path folderOf(Path file) {
+    public static Path directoryOf(Path file) {
         return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a folder");
     }
 }

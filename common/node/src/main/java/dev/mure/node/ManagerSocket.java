@@ -18,8 +18,8 @@ public final class ManagerSocket {
 
     /** That of the manager of a data folder; empty if it is not there. */
     public static Optional<Path> of(Path dataDir) {
-        Path folder = dataDir.toAbsolutePath().normalize();
-        return Stream.of(folder.resolve(NAME), folder.equals(DATA_OF_SERVICE) ? OF_SERVICE : folder.resolve(NAME))
+        Path directory = dataDir.toAbsolutePath().normalize();
+        return Stream.of(directory.resolve(NAME), directory.equals(DATA_OF_SERVICE) ? OF_SERVICE : directory.resolve(NAME))
                 .filter(Files::exists)
                 .findFirst();
     }

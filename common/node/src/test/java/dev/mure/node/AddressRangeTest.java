@@ -38,7 +38,7 @@ class AddressRangeTest {
 
     @Test
     void partsOfANetworkDontOverlap() {
-        NetworkParts parts = new NetworkParts(range("10.64.0.0/18"));
+        SubnetLayout parts = new SubnetLayout(range("10.64.0.0/18"));
         assertThat(parts.nodes()).isEqualTo(127);
         assertThat(parts.virtualIps()).hasToString("10.64.0.0/25");
         assertThat(parts.ofNode(1)).hasToString("10.64.0.128/25");
@@ -52,10 +52,10 @@ class AddressRangeTest {
 
     @Test
     void smallNetworksHaveFewerNodesAndFewerTasksOnEach() {
-        NetworkParts parts = new NetworkParts(range("10.5.0.0/24"));
+        SubnetLayout parts = new SubnetLayout(range("10.5.0.0/24"));
         assertThat(parts.nodes()).isEqualTo(15);
         assertThat(parts.places(15, false)).hasSize(13);
-        assertThat(new NetworkParts(range("10.5.0.0/26")).nodes()).isEqualTo(7);
+        assertThat(new SubnetLayout(range("10.5.0.0/26")).nodes()).isEqualTo(7);
     }
 
     @ParameterizedTest
@@ -72,7 +72,7 @@ class AddressRangeTest {
         "26, false, 7,    5,    6"})
     void theLayoutOfANewNetwork(int prefix, boolean attachable, int nodes, int tasks, int services) {
         AddressRange range = range("10.0.0.0/" + prefix);
-        NetworkParts parts = NetworkParts.forNew(range, attachable);
+        SubnetLayout parts = SubnetLayout.forNew(range, attachable);
 
         assertThat(parts.nodes()).isEqualTo(nodes);
         assertThat(parts.places(1, attachable).count()).isEqualTo(tasks);

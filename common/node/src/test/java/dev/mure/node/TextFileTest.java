@@ -20,10 +20,10 @@ class TextFileTest {
     private static final String MARK = "\uFEFF";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path file(String text, Charset charset) throws IOException {
-        return Files.write(folder.resolve("file"), text.getBytes(charset));
+        return Files.write(directory.resolve("file"), text.getBytes(charset));
     }
 
     @ParameterizedTest

@@ -36,12 +36,12 @@ final class EngineValidation {
 
     private EngineValidation() {}
 
-    static void check(TaskSpec task, Checker whole) {
+    static void check(TaskSpec task, ProblemCollector whole) {
         ContainerSpec container = task.getContainer();
-        Checker check = whole.field("container");
+        ProblemCollector check = whole.field("container");
         checkHosts(container.getHostsList(), check.field("hosts", "host"));
         checkDns(task, check.field("dns"));
-        Checker sysctls = check.field("sysctls", "sysctl");
+        ProblemCollector sysctls = check.field("sysctls", "sysctl");
         sysctls.labels(container.getSysctlsList());
         for (var setting : container.getSysctlsList()) {
             sysctls.entry(setting.getKey()).require(SYSCTL.matcher(setting.getKey()).matches(),
@@ -55,7 +55,7 @@ final class EngineValidation {
         checkLog(task.getLogDriver(), whole.field("log_driver"));
     }
 
-    private static void checkHosts(List<String> hosts, Checker check) {
+    private static void checkHosts(List<String> hosts, ProblemCollector check) {
         for (String line : hosts) {
             var matcher = HOST.matcher(line);
             if (check.require(matcher.matches(), quoted(line) + " is not an address and a name, for example "
@@ -66,7 +66,7 @@ final class EngineValidation {
         }
     }
 
-    private static void checkDns(TaskSpec task, Checker check) {
+    private static void checkDns(TaskSpec task, ProblemCollector check) {
         DnsConfig dns = task.getContainer().getDns();
         for (String server : dns.getNameserversList()) {
             check.field("nameservers", "dns").entry(server).require(NodeAddress.isIp(server),
@@ -77,7 +77,7 @@ final class EngineValidation {
                     quoted(domain) + " is not a domain");
         }
         for (String option : dns.getOptionsList()) {
-            Checker entry = check.field("options", "dns-option").entry(option);
+            ProblemCollector entry = check.field("options", "dns-option").entry(option);
             entry.require(!option.isBlank() && option.indexOf(' ') < 0,
                     quoted(option) + " is not an option of resolv.conf");
             entry.warnIf(hidesServices(option, task),
@@ -93,7 +93,7 @@ final class EngineValidation {
     }
 
     /** Engines take these names in any case, with or without their prefix. */
-    private static void checkCapabilities(List<String> names, Checker check) {
+    private static void checkCapabilities(List<String> names, ProblemCollector check) {
         for (String name : names) {
             String upper = name.toUpperCase(Locale.ROOT);
             check.entry(name).require(
@@ -102,11 +102,11 @@ final class EngineValidation {
         }
     }
 
-    private static void checkUlimits(List<Ulimit> limits, Checker all) {
+    private static void checkUlimits(List<Ulimit> limits, ProblemCollector all) {
         Set<String> names = new HashSet<>();
         for (Ulimit limit : limits) {
             String name = limit.getName();
-            Checker check = all.entry(name);
+            ProblemCollector check = all.entry(name);
             if (check.require(ULIMITS.contains(name),
                     quoted(name) + " is not a limit: use one such as nofile, nproc or memlock")
                     && check.require(names.add(name), name + " is given twice")
@@ -117,8 +117,8 @@ final class EngineValidation {
         }
     }
 
-    private static void checkLog(LogDriver driver, Checker check) {
-        Checker name = check.field("name", "log-driver");
+    private static void checkLog(LogDriver driver, ProblemCollector check) {
+        ProblemCollector name = check.field("name", "log-driver");
         name.texts(List.of(driver.getName()));
         name.require(driver.getName().length() <= SpecLimits.LABEL_KEY, "the name is too long");
         check.field("options", "log-opt").labels(driver.getOptionsList());

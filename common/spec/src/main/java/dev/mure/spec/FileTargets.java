@@ -60,9 +60,9 @@ final class FileTargets {
                 .build();
     }
 
-    static void check(ContainerSpec container, Checker check) {
+    static void check(ContainerSpec container, ProblemCollector check) {
         Set<String> taken = new TreeSet<>();
-        Checker secrets = check.field("secrets", "secret");
+        ProblemCollector secrets = check.field("secrets", "secret");
         for (SecretReference secret : container.getSecretsList()) {
             String name = nameOf(secret.getSecretName(), secret.getSecretId());
             if (secrets.require(!name.isEmpty(), "say which one, by its name")
@@ -70,7 +70,7 @@ final class FileTargets {
                 check(complete(secret.getFile(), name), SECRETS, taken, secrets);
             }
         }
-        Checker configs = check.field("configs", "config");
+        ProblemCollector configs = check.field("configs", "config");
         for (ConfigReference config : container.getConfigsList()) {
             String name = nameOf(config.getConfigName(), config.getConfigId());
             if (configs.require(!name.isEmpty(), "say which one, by its name")) {
@@ -84,8 +84,8 @@ final class FileTargets {
         return name.isEmpty() ? id : name;
     }
 
-    private static void check(FileTarget file, String base, Set<String> taken, Checker all) {
-        Checker check = all.entry(file.getName());
+    private static void check(FileTarget file, String base, Set<String> taken, ProblemCollector all) {
+        ProblemCollector check = all.entry(file.getName());
         String path = file.getName().startsWith("/") ? file.getName() : base + '/' + file.getName();
         if (check.require(PATH.matcher(path).matches() && !path.equals(SECRETS), "target " + quoted(file.getName())
                 + " is not the path of a file: leave out '.', '..' and '/' at its end")
@@ -100,12 +100,12 @@ final class FileTargets {
                 "mode 0" + Integer.toUnsignedString(file.getMode(), 8) + " is not possible: use at most 0777");
     }
 
-    private static void checkVariables(ContainerSpec container, Checker secrets) {
+    private static void checkVariables(ContainerSpec container, ProblemCollector secrets) {
         Set<String> variables = new HashSet<>();
         container.getEnvList().forEach(variable -> variables.add(variable.split("=", 2)[0]));
         for (SecretReference secret : container.getSecretsList()) {
             String name = secret.getEnv();
-            Checker check = secrets.entry(name);
+            ProblemCollector check = secrets.entry(name);
             if (!name.isEmpty() && check.require(VARIABLE.matcher(name).matches(),
                     "env " + quoted(name) + " is not the name of a variable: use letters, digits and '_'")) {
                 check.require(variables.add(name), "the variable " + name + " is given twice: use another name");

@@ -22,12 +22,12 @@ final class MountValidation {
 
     private MountValidation() {}
 
-    static void check(List<Mount> mounts, Checker all) {
+    static void check(List<Mount> mounts, ProblemCollector all) {
         all.atMost(mounts.size(), SpecLimits.MOUNTS);
         Set<String> targets = new HashSet<>();
         for (Mount mount : mounts) {
             String target = mount.getTarget();
-            Checker check = all.entry(target);
+            ProblemCollector check = all.entry(target);
             if (check.texts(List.of(mount.getSource(), target, mount.getVolumeOptions().getSubpath()))
                     && check.require(!target.isEmpty(), "target is required, for example "
                             + check.term("type=volume,source=data,target=/data", "data:/data"))) {
@@ -40,8 +40,8 @@ final class MountValidation {
         }
     }
 
-    private static void checkKind(Mount mount, Checker check) {
-        Checker options = about(mount, check);
+    private static void checkKind(Mount mount, ProblemCollector check) {
+        ProblemCollector options = about(mount, check);
         switch (mount.getType()) {
             case VOLUME, TYPE_UNSPECIFIED -> {
                 refuseOptions(mount.hasBindOptions(), "bind", "volume", options);
@@ -64,12 +64,12 @@ final class MountValidation {
         }
     }
 
-    private static void refuseOptions(boolean given, String theirType, String type, Checker check) {
+    private static void refuseOptions(boolean given, String theirType, String type, ProblemCollector check) {
         check.require(!given,
                 "cannot mix '" + theirType + check.term("-*", "") + "' options with mount type '" + type + "'");
     }
 
-    private static void checkTmpfs(Mount mount, Checker check) {
+    private static void checkTmpfs(Mount mount, ProblemCollector check) {
         TmpfsOptions options = mount.getTmpfsOptions();
         check.require(mount.getSource().isEmpty(), "a tmpfs has no source: leave it out");
         check.require(options.getSizeBytes() >= 0, check.term("tmpfs-size ", "size ") + options.getSizeBytes()
@@ -78,14 +78,14 @@ final class MountValidation {
                 check.term("tmpfs-mode", "mode") + " must be a file mode such as " + check.term("1777", "01777"));
     }
 
-    private static void checkVolume(Mount mount, Checker check) {
+    private static void checkVolume(Mount mount, ProblemCollector check) {
         VolumeOptions options = mount.getVolumeOptions();
         String source = mount.getSource();
         boolean named = !source.isEmpty();
         check.require(!named || VOLUME.matcher(source).matches(), "the volume name " + quoted(source)
                 + " is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-'"
                 + (source.startsWith("/") ? check.term(", or type=bind for a folder of the node", "") : ""));
-        Checker about = about(mount, check);
+        ProblemCollector about = about(mount, check);
         String subpath = check.term("volume-subpath", "volume.subpath");
         about.require(named || !mount.getReadOnly(),
                 "a volume without a source is always empty: it can't be read-only");
@@ -98,7 +98,7 @@ final class MountValidation {
         check.named("volume-driver").texts(List.of(options.getDriverConfig().getName()));
     }
 
-    private static void checkBind(Mount mount, Checker check) {
+    private static void checkBind(Mount mount, ProblemCollector check) {
         BindOptions options = mount.getBindOptions();
         check.require(options.getPropagation() != BindOptions.Propagation.UNRECOGNIZED,
                 "bind-propagation is not known to this manager");
@@ -114,7 +114,7 @@ final class MountValidation {
                 recursive + "readonly needs " + check.term("bind-propagation=", "bind.propagation: ") + "rprivate");
     }
 
-    private static Checker about(Mount mount, Checker check) {
+    private static ProblemCollector about(Mount mount, ProblemCollector check) {
         return check.named("mount " + quoted(mount.getTarget()));
     }
 

@@ -38,9 +38,9 @@ final class NetworkValidation {
                 .toList();
     }
 
-    static void check(ServiceSpec spec, Checker check) {
+    static void check(ServiceSpec spec, ProblemCollector check) {
         List<NetworkAttachment> attachments = spec.getTask().getNetworksList();
-        Checker networks = check.field("task.networks", "network");
+        ProblemCollector networks = check.field("task.networks", "network");
         networks.atMost(attachments.size(), SpecLimits.NETWORKS);
         Set<String> given = new HashSet<>();
         for (NetworkAttachment network : attachments) {
@@ -56,7 +56,7 @@ final class NetworkValidation {
         networks.named("network bridge").warnIf(several && given.contains(BuiltInNetworks.BRIDGE),
                 "tasks in other networks do not join the engine's bridge as well: leave it out");
         if (given.contains(BuiltInNetworks.NONE)) {
-            Checker none = networks.named("network none");
+            ProblemCollector none = networks.named("network none");
             none.require(!several, "tasks without a network are in no other one: leave the others out");
             none.require(spec.getTask().getPortsCount() + spec.getEndpoint().getPortsCount() == 0,
                     "tasks without a network cannot be reached: leave out the published ports");
@@ -64,7 +64,7 @@ final class NetworkValidation {
         checkEndpoint(spec, check.field("endpoint"));
     }
 
-    private static void checkAliases(NetworkAttachment network, Checker check) {
+    private static void checkAliases(NetworkAttachment network, ProblemCollector check) {
         check.require(network.getAliasesCount() == 0 || !BuiltInNetworks.contains(network.getTarget()),
                 "no names are looked up there: leave out the aliases");
         for (String alias : network.getAliasesList()) {
@@ -75,7 +75,7 @@ final class NetworkValidation {
         }
     }
 
-    private static void checkEndpoint(ServiceSpec spec, Checker check) {
+    private static void checkEndpoint(ServiceSpec spec, ProblemCollector check) {
         EndpointSpec endpoint = spec.getEndpoint();
         check.field("mode", "endpoint-mode").require(endpoint.getMode() != EndpointSpec.Mode.UNRECOGNIZED,
                 "not known to this manager: use VIP or DNSRR");
@@ -86,7 +86,7 @@ final class NetworkValidation {
                     + check.term("--endpoint-mode vip or mode=host", "endpoint_mode: vip, or mode: host for the port"));
         }
         check.field("shutdown_delay", "shutdown-delay").duration(endpoint.getShutdownDelay());
-        Checker drain = check.field("drain_period", "drain-period");
+        ProblemCollector drain = check.field("drain_period", "drain-period");
         UpdateConfig.Order order = spec.getUpdate().getOrder();
         drain.warnIf(drain.duration(endpoint.getDrainPeriod()) && Durations.isPositive(endpoint.getDrainPeriod())
                 && order != UpdateConfig.Order.START_FIRST && order != UpdateConfig.Order.AUTO,

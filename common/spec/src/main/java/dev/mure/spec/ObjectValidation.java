@@ -5,10 +5,10 @@ import static dev.mure.spec.SpecValidation.quoted;
 
 import com.google.protobuf.ByteString;
 import dev.mure.node.AddressRange;
-import dev.mure.node.NetworkParts;
-import dev.mure.node.PacketSize;
+import dev.mure.node.SubnetLayout;
+import dev.mure.node.Mtu;
 import dev.mure.node.template.TaskTemplate;
-import dev.mure.node.template.TemplateFault;
+import dev.mure.node.template.TemplateException;
 import dev.mure.spec.SpecProblem.Kind;
 import dev.mure.v1.Label;
 import dev.mure.v1.Network;
@@ -30,21 +30,21 @@ public final class ObjectValidation {
     private ObjectValidation() {}
 
     public static void checkNetwork(String name, List<Label> labels, Network network) throws InvalidSpecException {
-        Checker.enforce(check -> checkNetwork(name, labels, network, check));
+        ProblemCollector.enforce(check -> checkNetwork(name, labels, network, check));
     }
 
     /** Checks the name of a secret or config. */
     public static void checkFileName(Kind kind, String name) throws InvalidSpecException {
-        Checker.enforce(check -> checkFileName(kind, name, check));
+        ProblemCollector.enforce(check -> checkFileName(kind, name, check));
     }
 
     /** Checks the content of a secret or config. */
     public static void checkFileContent(Kind kind, String name, ByteString data, String templateDriver)
             throws InvalidSpecException {
-        Checker.enforce(check -> checkFileContent(kind, name, data, templateDriver, check));
+        ProblemCollector.enforce(check -> checkFileContent(kind, name, data, templateDriver, check));
     }
 
-    static void checkNetwork(String name, List<Label> labels, Network network, Checker check) {
+    static void checkNetwork(String name, List<Label> labels, Network network, ProblemCollector check) {
         String subject = "network " + plain(name);
         check.field("name", "network").require(NETWORK_NAME.matcher(name).matches(), quoted(name)
                 + " is not a valid name: use 1 to 63 letters, digits and -_., first and last a letter or digit");
@@ -55,17 +55,17 @@ public final class ObjectValidation {
         check.field("network.options", "options").labels(network.getOptionsList());
         for (Label option : network.getOptionsList()) {
             check.field("network.options", subject).entry(option.getKey()).require(
-                    !option.getKey().equals(PacketSize.OPTION) || PacketSize.parse(option.getValue()).isPresent(),
-                    "option " + PacketSize.OPTION + ": " + quoted(option.getValue())
-                            + " is no size of packets: use a number from " + PacketSize.SMALLEST + " to "
-                            + PacketSize.LARGEST);
+                    !option.getKey().equals(Mtu.OPTION) || Mtu.parse(option.getValue()).isPresent(),
+                    "option " + Mtu.OPTION + ": " + quoted(option.getValue())
+                            + " is no size of packets: use a number from " + Mtu.SMALLEST + " to "
+                            + Mtu.LARGEST);
         }
         if (!network.getSubnet().isEmpty()) {
             checkSubnet(network.getSubnet(), check.field("network.subnet", subject));
         }
     }
 
-    private static void checkSubnet(String subnet, Checker check) {
+    private static void checkSubnet(String subnet, ProblemCollector check) {
         String given = plain(subnet);
         Optional<AddressRange> range = AddressRange.parse(subnet).filter(_ -> subnet.indexOf('/') > 0);
         if (subnet.indexOf(':') >= 0) {
@@ -74,18 +74,18 @@ public final class ObjectValidation {
             check.fail(given + " is no range of addresses: write it like 10.80.0.0/16");
         } else {
             int prefix = range.get().prefix();
-            check.require(prefix >= SHORTEST_PREFIX && prefix <= NetworkParts.LONGEST_PREFIX,
+            check.require(prefix >= SHORTEST_PREFIX && prefix <= SubnetLayout.LONGEST_PREFIX,
                     given + " is too " + (prefix < SHORTEST_PREFIX ? "large" : "small") + ": use one from /"
-                            + SHORTEST_PREFIX + " to /" + NetworkParts.LONGEST_PREFIX);
+                            + SHORTEST_PREFIX + " to /" + SubnetLayout.LONGEST_PREFIX);
         }
     }
 
-    static void checkFileName(Kind kind, String name, Checker check) {
+    static void checkFileName(Kind kind, String name, ProblemCollector check) {
         check.field("name", word(kind)).require(FILE_NAME.matcher(name).matches(), quoted(name)
                 + " is not a valid name: use 1 to 64 letters, digits and -_., first and last a letter or digit");
     }
 
-    static void checkFileContent(Kind kind, String name, ByteString data, String driver, Checker check) {
+    static void checkFileContent(Kind kind, String name, ByteString data, String driver, ProblemCollector check) {
         String file = word(kind) + " " + name;
         int most = kind == Kind.SECRET ? SpecLimits.SECRET_BYTES : SpecLimits.CONFIG_BYTES;
         check.require(!data.isEmpty() && data.size() <= most,
@@ -96,7 +96,7 @@ public final class ObjectValidation {
                 && check.require(data.isValidUtf8(), file + " is no text in UTF-8, so it can't be a template")) {
             try {
                 TaskTemplate _ = TaskTemplate.parse(data.toStringUtf8());
-            } catch (TemplateFault fault) {
+            } catch (TemplateException fault) {
                 check.fail(file + " is no valid template: line " + fault.line()
                         + (kind == Kind.SECRET ? " can't be read" : ": " + fault.getMessage()));
             }

@@ -26,17 +26,17 @@ final class PortValidation {
 
     private PortValidation() {}
 
-    static void check(ServiceSpec spec, Checker check) {
+    static void check(ServiceSpec spec, ProblemCollector check) {
         PortValidation validation = new PortValidation();
         validation.checkHostPorts(spec.getTask().getPortsList(), check.field("task.ports", "publish"));
-        PlaceLabels.check(spec, check.field("labels", "labels"));
-        validation.checkIngressPorts(PlaceLabels.apply(spec), check.field("endpoint.ports", "publish"));
+        PortScopeLabels.check(spec, check.field("labels", "labels"));
+        validation.checkIngressPorts(PortScopeLabels.apply(spec), check.field("endpoint.ports", "publish"));
     }
 
-    private void checkHostPorts(List<PortConfig> ports, Checker all) {
+    private void checkHostPorts(List<PortConfig> ports, ProblemCollector all) {
         Set<PortConfig> given = new HashSet<>();
         for (PortConfig port : ports) {
-            Checker check = all.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
+            ProblemCollector check = all.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
             if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), check)
                     && check.require(port.getMode() == PortConfig.PublishMode.HOST, "port " + port.getTargetPort()
                             + " needs " + check.term("mode=host", "mode: host")
@@ -48,9 +48,9 @@ final class PortValidation {
         }
     }
 
-    private void checkIngressPorts(List<IngressPort> ports, Checker all) {
+    private void checkIngressPorts(List<IngressPort> ports, ProblemCollector all) {
         for (IngressPort port : ports) {
-            Checker check = all.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
+            ProblemCollector check = all.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
             if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), check)) {
                 checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), check);
             }
@@ -61,19 +61,19 @@ final class PortValidation {
         }
     }
 
-    private static boolean checkNumbers(PortConfig.Protocol protocol, int target, int published, Checker check) {
+    private static boolean checkNumbers(PortConfig.Protocol protocol, int target, int published, ProblemCollector check) {
         return check.require(protocol != PortConfig.Protocol.UNRECOGNIZED,
                 "the protocol is not known to this manager: use TCP or UDP")
                 && checkNumber("target", target, check)
                 && (published == 0 || checkNumber("published", published, check));
     }
 
-    private static boolean checkNumber(String which, int port, Checker check) {
+    private static boolean checkNumber(String which, int port, ProblemCollector check) {
         return check.require(port >= 1 && port <= MAX_PORT,
                 "the " + which + " port " + Integer.toUnsignedString(port) + " is not possible: use 1 to " + MAX_PORT);
     }
 
-    private void checkPublishedOnce(PortConfig.Protocol protocol, int port, Checker check) {
+    private void checkPublishedOnce(PortConfig.Protocol protocol, int port, ProblemCollector check) {
         String name = port + "/" + word(protocol);
         check.require(port == 0 || published.add(name), "duplicate published ports provided: " + name);
     }

@@ -16,25 +16,25 @@ public final class RequestSizes {
     private RequestSizes() {}
 
     public static void check(Message request) throws InvalidSpecException {
-        Checker.enforce(check -> {
+        ProblemCollector.enforce(check -> {
             if (checkTotal(request, check)) {
                 checkParts(request, check);
             }
         });
     }
 
-    static boolean checkTotal(Message request, Checker check) {
+    static boolean checkTotal(Message request, ProblemCollector check) {
         int size = request.getSerializedSize();
         return check.require(size <= SpecLimits.REQUEST_BYTES,
                 "the request has " + size + " bytes: at most " + SpecLimits.REQUEST_BYTES + " (1 MiB) are allowed");
     }
 
-    static void checkParts(Message message, Checker whole) {
+    static void checkParts(Message message, ProblemCollector whole) {
         if (message.getSerializedSize() <= HARMLESS_BYTES) {
             return;
         }
         for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
-            Checker check = whole.field(field.getKey().getName(), field.getKey().getName());
+            ProblemCollector check = whole.field(field.getKey().getName(), field.getKey().getName());
             Collection<?> values = field.getValue() instanceof List<?> list ? list : List.of(field.getValue());
             if (checkLength(values, check)) {
                 values.forEach(value -> checkValue(value, check));
@@ -42,12 +42,12 @@ public final class RequestSizes {
         }
     }
 
-    static boolean checkLength(Collection<?> values, Checker check) {
+    static boolean checkLength(Collection<?> values, ProblemCollector check) {
         return check.require(values.size() <= SpecLimits.ELEMENTS,
                 "has " + values.size() + " elements: at most " + SpecLimits.ELEMENTS + " are allowed");
     }
 
-    private static void checkValue(Object value, Checker check) {
+    private static void checkValue(Object value, ProblemCollector check) {
         if (value instanceof Message inner) {
             checkParts(inner, check);
         } else if (value instanceof String text && isTooLong(text)) {

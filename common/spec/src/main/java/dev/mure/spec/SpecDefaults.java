@@ -58,7 +58,7 @@ public final class SpecDefaults {
             }
         }
         EndpointSpec endpoint = complete(
-                spec.getEndpoint().toBuilder().clearPorts().addAllPorts(PlaceLabels.apply(spec)).build());
+                spec.getEndpoint().toBuilder().clearPorts().addAllPorts(PortScopeLabels.apply(spec)).build());
         if (endpoint.equals(USUAL_ENDPOINT)) {
             full.clearEndpoint();
         } else {

@@ -24,16 +24,16 @@ public final class SpecValidation {
      * @throws InvalidSpecException with the first fault found
      */
     public static void check(ServiceSpec spec) throws InvalidSpecException {
-        Checker.enforce(check -> check(spec, check));
+        ProblemCollector.enforce(check -> check(spec, check));
     }
 
     /** Returns a line for each setting that is accepted but may not do what its author expects. */
     public static List<String> warnings(ServiceSpec spec) {
-        return Checker.collect(Syntax.FLAGS, check -> check(spec, check)).stream()
+        return ProblemCollector.collect(Syntax.FLAGS, check -> check(spec, check)).stream()
                 .filter(problem -> !problem.isError()).map(SpecProblem::message).toList();
     }
 
-    static void check(ServiceSpec spec, Checker check) {
+    static void check(ServiceSpec spec, ProblemCollector check) {
         if (!check.require(spec.getSerializedSize() <= SpecLimits.REQUEST_BYTES - 4096,
                 "the service spec has " + spec.getSerializedSize() + " bytes: at most 1 MiB can be stored")) {
             return;
@@ -55,7 +55,7 @@ public final class SpecValidation {
         }
     }
 
-    private static void checkName(String name, Checker check) {
+    private static void checkName(String name, ProblemCollector check) {
         if (check.require(!name.isEmpty(), "a service needs a name")) {
             check.require(name.length() <= MAX_NAME,
                     quoted(name) + " is too long: a service name has at most " + MAX_NAME + " characters");
@@ -64,7 +64,7 @@ public final class SpecValidation {
         }
     }
 
-    private static void checkMode(ServiceSpec spec, Checker check) {
+    private static void checkMode(ServiceSpec spec, ProblemCollector check) {
         checkCount(spec.getReplicated().getReplicas(), check.field("replicated.replicas", "replicas"));
         checkCount(spec.getReplicatedJob().getTotalCompletions(),
                 check.field("replicated_job.total_completions", "replicas"));
@@ -79,17 +79,17 @@ public final class SpecValidation {
         }
     }
 
-    private static void checkCount(int count, Checker check) {
+    private static void checkCount(int count, ProblemCollector check) {
         check.require(Integer.compareUnsigned(count, MAX_REPLICAS) <= 0,
                 Integer.toUnsignedString(count) + " is too many: at most " + MAX_REPLICAS);
     }
 
     public static void checkImage(String image) throws InvalidSpecException {
-        Checker.enforce(check -> TaskSpecValidation.checkImage(image, check));
+        ProblemCollector.enforce(check -> TaskSpecValidation.checkImage(image, check));
     }
 
     public static void checkLabels(String where, List<Label> labels) throws InvalidSpecException {
-        Checker.enforce(check -> check.named(where).labels(labels));
+        ProblemCollector.enforce(check -> check.named(where).labels(labels));
     }
 
     /** Returns a name as it is, or quoted if it could be misread. */

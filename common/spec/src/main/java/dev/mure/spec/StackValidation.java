@@ -41,12 +41,12 @@ public final class StackValidation {
      * @throws InvalidSpecException with the first fault found
      */
     public static void checkStructure(StackSpec stack) throws InvalidSpecException {
-        Checker.enforce(check -> checkStructure(stack, check));
+        ProblemCollector.enforce(check -> checkStructure(stack, check));
     }
 
     /** Checks the bytes that the specs of a stack's services take. */
     public static void checkSize(String stack, long bytes) throws InvalidSpecException {
-        Checker.enforce(check -> checkSize(stack, bytes, check));
+        ProblemCollector.enforce(check -> checkSize(stack, bytes, check));
     }
 
     public static boolean isName(String name) {
@@ -55,7 +55,7 @@ public final class StackValidation {
 
     /** Returns all errors and warnings about the stack and everything in it. */
     public static List<SpecProblem> problems(StackSpec stack, Syntax syntax) {
-        return Checker.collect(syntax, check -> {
+        return ProblemCollector.collect(syntax, check -> {
             checkStructure(stack, check);
             // A bad name of the stack would be reported again for each of its parts.
             if (isName(stack.getName())) {
@@ -69,7 +69,7 @@ public final class StackValidation {
         });
     }
 
-    private static void checkStructure(StackSpec stack, Checker check) {
+    private static void checkStructure(StackSpec stack, ProblemCollector check) {
         check.field("name").require(isName(stack.getName()), "stack: " + quoted(stack.getName())
                 + " is not a valid name: use 1 to 63 letters, digits and -_, first and last a letter or digit");
         check.require(stack.getServicesCount() > 0, "stack " + stack.getName() + " has no services");
@@ -82,13 +82,13 @@ public final class StackValidation {
                 check);
     }
 
-    private static void checkSize(String stack, long bytes, Checker check) {
+    private static void checkSize(String stack, long bytes, ProblemCollector check) {
         check.field("services").require(bytes <= SpecLimits.STACK_BYTES, "stack " + stack
                 + ": its services have more than " + SpecLimits.STACK_BYTES
                 + " bytes of settings: make several stacks of it, or put long texts into configs");
     }
 
-    private static void checkUnique(Kind kind, List<String> names, Checker check) {
+    private static void checkUnique(Kind kind, List<String> names, ProblemCollector check) {
         Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         for (String name : names) {
             check.object(kind, name).named(ObjectValidation.word(kind) + " " + plain(name)).require(seen.add(name),
@@ -96,7 +96,7 @@ public final class StackValidation {
         }
     }
 
-    private static void checkDependencies(StackSpec stack, Checker check) {
+    private static void checkDependencies(StackSpec stack, ProblemCollector check) {
         Map<String, List<String>> dependencies = new LinkedHashMap<>();
         stack.getServicesList()
                 .forEach(service -> dependencies.put(service.getSpec().getName(), service.getDependsOnList()));
@@ -111,7 +111,7 @@ public final class StackValidation {
 
     /** Searches depth first, and without recursion: a chain may be as long as the stack. Reports at most one cycle. */
     private static void checkCycles(String first, Map<String, List<String>> dependencies, Set<String> visited,
-            Checker check) {
+            ProblemCollector check) {
         SequencedMap<String, Iterator<String>> path = new LinkedHashMap<>();
         if (visited.add(first)) {
             path.put(first, dependencies.getOrDefault(first, List.of()).iterator());
@@ -139,12 +139,12 @@ public final class StackValidation {
         }
     }
 
-    private static void checkServices(StackSpec stack, Checker whole) {
+    private static void checkServices(StackSpec stack, ProblemCollector whole) {
         RequestSizes.checkLength(stack.getServicesList(), whole.field("services", "services"));
         PortClaims claims = new PortClaims();
         for (StackService service : stack.getServicesList()) {
             ServiceSpec spec = service.getSpec();
-            Checker check = whole.object(Kind.SERVICE, spec.getName());
+            ProblemCollector check = whole.object(Kind.SERVICE, spec.getName());
             SpecValidation.check(spec, check);
             RequestSizes.checkParts(spec, check);
             List<IngressPort> ingress = spec.getEndpoint().getPortsList();
@@ -155,7 +155,7 @@ public final class StackValidation {
         }
     }
 
-    private static void checkAliases(StackSpec stack, Checker check) {
+    private static void checkAliases(StackSpec stack, ProblemCollector check) {
         Map<String, ServiceSpec> services = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         stack.getServicesList().forEach(service -> services.put(service.getSpec().getName(), service.getSpec()));
         for (ServiceSpec spec : services.values()) {
@@ -172,11 +172,11 @@ public final class StackValidation {
         }
     }
 
-    private static void checkNetworks(List<StackNetwork> networks, Checker whole) {
+    private static void checkNetworks(List<StackNetwork> networks, ProblemCollector whole) {
         record Subnet(String network, AddressRange range) {}
         List<Subnet> subnets = new ArrayList<>();
         for (StackNetwork network : networks) {
-            Checker check = whole.object(Kind.NETWORK, network.getName());
+            ProblemCollector check = whole.object(Kind.NETWORK, network.getName());
             ObjectValidation.checkNetwork(network.getName(), network.getLabelsList(), network.getNetwork(), check);
             AddressRange.parse(network.getNetwork().getSubnet()).ifPresent(range -> {
                 subnets.stream().filter(other -> other.range().overlaps(range)).findFirst()
@@ -187,9 +187,9 @@ public final class StackValidation {
         }
     }
 
-    private static void checkFiles(Kind kind, List<StackFile> files, Checker whole) {
+    private static void checkFiles(Kind kind, List<StackFile> files, ProblemCollector whole) {
         for (StackFile file : files) {
-            Checker check = whole.object(kind, file.getName());
+            ProblemCollector check = whole.object(kind, file.getName());
             ObjectValidation.checkFileName(kind, file.getName(), check);
             ObjectValidation.checkFileContent(kind, file.getName(), file.getData(), file.getTemplateDriver(), check);
             check.field("labels", "labels").labels(file.getLabelsList());

@@ -43,7 +43,7 @@ final class TaskSpecValidation {
 
     private TaskSpecValidation() {}
 
-    static void check(TaskSpec task, Checker check) {
+    static void check(TaskSpec task, ProblemCollector check) {
         checkContainer(task.getContainer(), check.field("container"));
         checkRestart(task.getRestart(), check.field("restart"));
         checkPlacement(task.getPlacement(), check.field("placement"));
@@ -51,14 +51,14 @@ final class TaskSpecValidation {
         EngineValidation.check(task, check);
     }
 
-    static void checkImage(String image, Checker container) {
+    static void checkImage(String image, ProblemCollector container) {
         container.field("image", "image").require(ImageReference.isValid(image), image.isEmpty()
                 ? "image reference must be provided, for example redis:3.0.6"
                 : quoted(image) + " is not a valid repository/tag: use [HOST[:PORT]/]NAME[:TAG][@DIGEST],"
                         + " the name in lower case");
     }
 
-    private static void checkContainer(ContainerSpec container, Checker check) {
+    private static void checkContainer(ContainerSpec container, ProblemCollector check) {
         checkImage(container.getImage(), check);
         for (String variable : container.getEnvList()) {
             check.field("env", "env").require(variable.indexOf('=') > 0,
@@ -83,7 +83,7 @@ final class TaskSpecValidation {
     }
 
     /** Whatever else a container has. */
-    private static void checkTexts(ContainerSpec container, Checker check) {
+    private static void checkTexts(ContainerSpec container, ProblemCollector check) {
         for (FieldDescriptor field : ContainerSpec.getDescriptor().getFields()) {
             if (field.getJavaType() == FieldDescriptor.JavaType.STRING) {
                 Object value = container.getField(field);
@@ -94,8 +94,8 @@ final class TaskSpecValidation {
         }
     }
 
-    private static void checkHealth(HealthConfig health, Checker check) {
-        Checker test = check.field("test", "health-cmd");
+    private static void checkHealth(HealthConfig health, ProblemCollector check) {
+        ProblemCollector test = check.field("test", "health-cmd");
         test.texts(health.getTestList());
         checkHealthTime(health.getInterval(), check.field("interval", "health-interval"));
         checkHealthTime(health.getTimeout(), check.field("timeout", "health-timeout"));
@@ -121,14 +121,14 @@ final class TaskSpecValidation {
         }
     }
 
-    private static void checkHealthTime(Duration time, Checker check) {
+    private static void checkHealthTime(Duration time, ProblemCollector check) {
         if (check.duration(time)) {
             check.require(Durations.compare(time, Durations.ZERO) == 0 || Durations.compare(time, MIN_HEALTH_TIME) >= 0,
                     Durations.toString(time) + " is too short: use 0 or at least 1ms");
         }
     }
 
-    private static void checkRestart(RestartPolicy restart, Checker check) {
+    private static void checkRestart(RestartPolicy restart, ProblemCollector check) {
         check.field("condition", "restart condition").require(
                 restart.getCondition() != RestartPolicy.Condition.UNRECOGNIZED,
                 "not known to this manager: use NONE, ON_FAILURE or ANY");
@@ -137,28 +137,28 @@ final class TaskSpecValidation {
         check.field("max_delay", "restart-max-delay").duration(restart.getMaxDelay());
     }
 
-    private static void checkPlacement(Placement placement, Checker check) {
-        Checker constraints = check.field("constraints", "constraint");
+    private static void checkPlacement(Placement placement, ProblemCollector check) {
+        ProblemCollector constraints = check.field("constraints", "constraint");
         constraints.atMost(placement.getConstraintsCount(), SpecLimits.CONSTRAINTS);
         checkPreferences(placement.getPreferencesList(), check.field("preferences", "placement-pref"));
-        Checker platforms = check.field("platforms", "platforms");
+        ProblemCollector platforms = check.field("platforms", "platforms");
         platforms.atMost(placement.getPlatformsCount(), SpecLimits.CONSTRAINTS);
         for (ImagePlatform platform : placement.getPlatformsList()) {
             platforms.texts(List.of(platform.getArchitecture(), platform.getOs()));
         }
         for (String constraint : placement.getConstraintsList()) {
-            Checker entry = constraints.entry(constraint);
+            ProblemCollector entry = constraints.entry(constraint);
             if (entry.texts(List.of(constraint))) {
                 Constraints.fault(constraint).ifPresent(entry::fail);
             }
         }
     }
 
-    private static void checkPreferences(List<PlacementPreference> preferences, Checker check) {
+    private static void checkPreferences(List<PlacementPreference> preferences, ProblemCollector check) {
         check.atMost(preferences.size(), SpecLimits.CONSTRAINTS);
         for (PlacementPreference preference : preferences) {
             String over = preference.getSpread().getSpreadDescriptor();
-            Checker entry = check.entry(over);
+            ProblemCollector entry = check.entry(over);
             entry.texts(List.of(over));
             entry.warnIf(LabelKey.parse(over).isEmpty(), "spreading over " + quoted(over)
                     + " has no effect: tasks are spread over nodes in any case, and over groups of nodes with"
@@ -166,7 +166,7 @@ final class TaskSpecValidation {
         }
     }
 
-    private static void checkResources(Resources resources, Checker check) {
+    private static void checkResources(Resources resources, ProblemCollector check) {
         ResourceAmounts limits = resources.getLimits();
         ResourceAmounts reservations = resources.getReservations();
         checkAmounts("limit-", limits, check.field("limits"));
@@ -179,7 +179,7 @@ final class TaskSpecValidation {
                 "what nodes declare can be reserved, not limited");
         checkGeneric(reservations.getGenericResourcesList(),
                 check.field("reservations.generic_resources", "generic-resource"));
-        Checker swap = check.field("swap_bytes", "memory-swap");
+        ProblemCollector swap = check.field("swap_bytes", "memory-swap");
         swap.require(!resources.hasSwapBytes() || limits.getMemoryBytes() > 0,
                 "swap is counted beside a memory limit: give " + check.term("limit-memory", "mem_limit") + " as well");
         swap.require(resources.getSwapBytes() >= -1, "use a number of bytes, or -1 for no limit");
@@ -188,12 +188,12 @@ final class TaskSpecValidation {
                 resources.getMemorySwappiness() + " is not possible: use 0 to 100");
     }
 
-    private static void checkGeneric(List<GenericResource> resources, Checker check) {
+    private static void checkGeneric(List<GenericResource> resources, ProblemCollector check) {
         Set<String> counted = new HashSet<>();
         for (GenericResource resource : resources) {
             boolean named = resource.hasNamedResourceSpec();
             String kind = GenericResourceKind.of(resource);
-            Checker entry = check.entry(kind);
+            ProblemCollector entry = check.entry(kind);
             if (!entry.require(GENERIC_KIND.matcher(kind).matches(),
                     quoted(kind) + " is not the name of a kind: use letters, digits, '-', '_' and '.'")) {
                 continue;
@@ -205,15 +205,15 @@ final class TaskSpecValidation {
         }
     }
 
-    private static void checkAmounts(String flags, ResourceAmounts amounts, Checker check) {
+    private static void checkAmounts(String flags, ResourceAmounts amounts, ProblemCollector check) {
         long nanoCpus = amounts.getNanoCpus();
-        Checker cpu = check.field("nano_cpus", flags + "cpu");
+        ProblemCollector cpu = check.field("nano_cpus", flags + "cpu");
         cpu.require(nanoCpus == 0 || nanoCpus >= MIN_NANO_CPUS,
                 "invalid cpu value " + cpus(nanoCpus) + ": Must be at least 0.001");
         cpu.require(nanoCpus <= MAX_NANO_CPUS,
                 "invalid cpu value " + cpus(nanoCpus) + ": Must be at most " + cpus(MAX_NANO_CPUS));
         long bytes = amounts.getMemoryBytes();
-        Checker memory = check.field("memory_bytes", flags + "memory");
+        ProblemCollector memory = check.field("memory_bytes", flags + "memory");
         memory.require(bytes == 0 || bytes >= MIN_MEMORY_BYTES,
                 "invalid memory value " + bytes + ": Must be at least 4MiB");
         memory.require(bytes <= MAX_MEMORY_BYTES, "invalid memory value " + bytes + ": Must be at most 1PiB");

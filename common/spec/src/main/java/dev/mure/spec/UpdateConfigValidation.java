@@ -15,7 +15,7 @@ import java.util.Map;
  */
 public record UpdateConfigValidation(String flags) {
 
-    void check(UpdateConfig config, Checker check) {
+    void check(UpdateConfig config, ProblemCollector check) {
         if (config.hasParallelism()) {
             field("parallelism", check).share(config.getParallelism(), 0);
         }
@@ -55,18 +55,18 @@ public record UpdateConfigValidation(String flags) {
         if (changes.hasParallelism()) {
             config.setParallelism(changes.getParallelism());
         }
-        Checker.enforce(check -> check(config.build(), check));
+        ProblemCollector.enforce(check -> check(config.build(), check));
     }
 
-    private Checker field(String name, Checker config) {
+    private ProblemCollector field(String name, ProblemCollector config) {
         return config.field(name, flags + name.replace('_', '-'));
     }
 
-    private void checkCanary(UpdateConfig config, Checker check) {
+    private void checkCanary(UpdateConfig config, ProblemCollector check) {
         if (config.hasCanary()) {
             field("canary", check).share(config.getCanary(), 1);
         }
-        Checker wait = field("canary_wait", check);
+        ProblemCollector wait = field("canary_wait", check);
         if (wait.duration(config.getCanaryWait())) {
             wait.require(config.hasCanary() || Durations.compare(config.getCanaryWait(), Durations.ZERO) == 0,
                     "there is no canary to wait for: give " + check.term(flags, "") + "canary as well");
@@ -77,7 +77,7 @@ public record UpdateConfigValidation(String flags) {
      * A stage that does not lie behind the one before it would never be seen. How numbers and percentages lie depends on the size of
      * the service, so they are compared among themselves.
      */
-    private static void checkStages(List<Share> stages, Checker check) {
+    private static void checkStages(List<Share> stages, ProblemCollector check) {
         if (!check.require(stages.size() <= SpecLimits.STAGES,
                 stages.size() + " stages are too many: at most " + SpecLimits.STAGES)) {
             return;

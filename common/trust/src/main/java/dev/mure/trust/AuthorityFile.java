@@ -1,6 +1,6 @@
 package dev.mure.trust;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,14 +15,14 @@ import java.util.Optional;
 public final class AuthorityFile {
 
     private final Path file;
-    private final Secrecy secrecy;
+    private final SecretCipher secrecy;
 
     /**
      * That of a node; nothing is read yet.
      *
      * @param secrecy how the authority's key is kept
      */
-    public AuthorityFile(DataFolder node, Secrecy secrecy) {
+    public AuthorityFile(DataDirectory node, SecretCipher secrecy) {
         file = node.resolve("new-authority.pem");
         this.secrecy = secrecy;
     }

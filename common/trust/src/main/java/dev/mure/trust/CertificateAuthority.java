@@ -176,7 +176,7 @@ public final class CertificateAuthority {
      */
     public X509Certificate issue(PublicKey key, NodeIdentity node, ServerNames hosts, Duration lifetime,
             RandomGenerator random, Instant now) {
-        return issue(key, new Subject(node.nodeId(), node.role().unit(), node.clusterId()), purposes(node.role()),
+        return issue(key, new CertificateSubject(node.nodeId(), node.role().unit(), node.clusterId()), purposes(node.role()),
                 names(node, hosts), lifetime, random, now);
     }
 
@@ -195,7 +195,7 @@ public final class CertificateAuthority {
      */
     public X509Certificate issue(PublicKey key, OperatorIdentity operator, Duration lifetime, RandomGenerator random,
             Instant now) {
-        return issue(key, new Subject(operator.name(), operator.role().unit(), operator.clusterId()),
+        return issue(key, new CertificateSubject(operator.name(), operator.role().unit(), operator.clusterId()),
                 new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth),
                 new GeneralNames(new GeneralName(GeneralName.dNSName, operator.role().unit())), lifetime, random, now);
     }
@@ -222,7 +222,7 @@ public final class CertificateAuthority {
         }
     }
 
-    private X509Certificate issue(PublicKey key, Subject holder, ExtendedKeyUsage purposes, GeneralNames names,
+    private X509Certificate issue(PublicKey key, CertificateSubject holder, ExtendedKeyUsage purposes, GeneralNames names,
             Duration lifetime, RandomGenerator random, Instant now) {
         X500Name subject = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, holder.organisation())
                 .addRDN(BCStyle.OU, holder.unit())

@@ -1,6 +1,6 @@
 package dev.mure.trust;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,20 +21,20 @@ import java.util.stream.Collectors;
  */
 public final class CredentialFile {
 
-    private static final String FOLDER = "certificates";
+    private static final String DIRECTORY = "certificates";
 
-    private final DataFolder node;
-    private final Path folder;
+    private final DataDirectory node;
+    private final Path directory;
 
     /** The credentials of that node; nothing is read yet. */
-    public CredentialFile(DataFolder node) {
+    public CredentialFile(DataDirectory node) {
         this.node = node;
-        folder = node.resolve(FOLDER);
+        directory = node.resolve(DIRECTORY);
     }
 
     /** Where they are, for messages. */
     public Path path() {
-        return folder.resolve("node.pem");
+        return directory.resolve("node.pem");
     }
 
     /**
@@ -62,7 +62,7 @@ public final class CredentialFile {
 
     /** Keeps the credentials, for good when it returns. The key of the request is forgotten. */
     public void write(Credentials credentials) throws IOException {
-        Path _ = node.privateFolder(FOLDER);
+        Path _ = node.privateDirectory(DIRECTORY);
         replacedRoots().add(read().map(Credentials::trusted)
                 .orElse(List.of())
                 .stream()
@@ -96,14 +96,14 @@ public final class CredentialFile {
     /** Keeps them for the next certificate. */
     public void writeHosts(ServerNames hosts) throws IOException {
         if (!hosts.equals(hosts())) {
-            Path _ = node.privateFolder(FOLDER);
+            Path _ = node.privateDirectory(DIRECTORY);
             DurableFile.replace(hostsFile(),
                     hosts.all().stream().sorted().map(host -> host + '\n').collect(Collectors.joining()));
         }
     }
 
     private Path hostsFile() {
-        return folder.resolve("hosts");
+        return directory.resolve("hosts");
     }
 
     /** The node belongs to no cluster any more. */
@@ -132,7 +132,7 @@ public final class CredentialFile {
 
     /** The keys to ask a certificate for: those of a request without an answer, else new ones. */
     KeyPair requestKeys() throws IOException {
-        Path _ = node.privateFolder(FOLDER);
+        Path _ = node.privateDirectory(DIRECTORY);
         Optional<KeyPair> asked = askedKeys();
         if (asked.isPresent()) {
             return asked.get();
@@ -144,10 +144,10 @@ public final class CredentialFile {
     }
 
     private ReplacedRoots replacedRoots() {
-        return new ReplacedRoots(folder.resolve("replaced-roots"));
+        return new ReplacedRoots(directory.resolve("replaced-roots"));
     }
 
     private Path request() {
-        return folder.resolve("request.pem");
+        return directory.resolve("request.pem");
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.trust;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import java.io.IOException;
 import java.nio.channels.Channel;
 import java.nio.channels.FileLock;
@@ -33,12 +33,12 @@ public final class CredentialRenewal {
     /** Of that pause while the cluster does not take note of what is in use: to about a minute. */
     private static final int DOUBLINGS = 7;
 
-    private final DataFolder folder;
+    private final DataDirectory directory;
     private final CredentialFile file;
     private final NodeTls tls;
-    private final Enrolment.Signer signer;
-    private final Enrolment.Signer signerByKey;
-    private final Enrolment.Listener listener;
+    private final CertificateEnroller.Signer signer;
+    private final CertificateEnroller.Signer signerByKey;
+    private final CertificateEnroller.Listener listener;
     private final RandomGenerator random;
     private final CompletableFuture<String> disowned = new CompletableFuture<>();
     private double chance;
@@ -48,7 +48,7 @@ public final class CredentialRenewal {
     private int unnamed;
     private Instant namesNotBefore = Instant.MIN;
     private final Semaphore news = new Semaphore(0);
-    private final AtomicReference<Optional<Standing>> wanted = new AtomicReference<>(Optional.empty());
+    private final AtomicReference<Optional<DesiredCredentials>> wanted = new AtomicReference<>(Optional.empty());
 
     /**
      * Renews what the connections of {@code tls} use.
@@ -57,10 +57,10 @@ public final class CredentialRenewal {
      * @param signerByKey one that is not shown that certificate, since nobody accepts it at this time
      * @param listener told what is in use where the cluster does not know it
      */
-    public CredentialRenewal(DataFolder folder, NodeTls tls, Enrolment.Signer signer, Enrolment.Signer signerByKey,
-            Enrolment.Listener listener, RandomGenerator random) {
-        this.folder = folder;
-        this.file = new CredentialFile(folder);
+    public CredentialRenewal(DataDirectory directory, NodeTls tls, CertificateEnroller.Signer signer, CertificateEnroller.Signer signerByKey,
+            CertificateEnroller.Listener listener, RandomGenerator random) {
+        this.directory = directory;
+        this.file = new CredentialFile(directory);
         this.tls = tls;
         this.signer = signer;
         this.signerByKey = signerByKey;
@@ -78,7 +78,7 @@ public final class CredentialRenewal {
     }
 
     /** The credentials have to be like that from now on. */
-    public void want(Standing standing) {
+    public void want(DesiredCredentials standing) {
         wanted.set(Optional.of(standing));
         news.release();
     }
@@ -96,8 +96,8 @@ public final class CredentialRenewal {
         return wanted.get().filter(standing -> !standing.fits(tls.credentials())).isEmpty();
     }
 
-    private Optional<RootStanding> root() {
-        return wanted.get().flatMap(Standing::root);
+    private Optional<RootStatus> root() {
+        return wanted.get().flatMap(DesiredCredentials::root);
     }
 
     private boolean trustsTooMuch() {
@@ -167,7 +167,7 @@ public final class CredentialRenewal {
     }
 
     private void renew(Instant now) throws IOException, InterruptedException {
-        Optional<FileLock> lock = folder.lock("certificates");
+        Optional<FileLock> lock = directory.lock("certificates");
         if (lock.isEmpty()) {
             return;
         }
@@ -175,7 +175,7 @@ public final class CredentialRenewal {
             Credentials before = tls.credentials();
             adoptWhatIsThere();
             if (tls.credentials().equals(before)) {
-                Enrolment enrolment = new Enrolment(file);
+                CertificateEnroller enrolment = new CertificateEnroller(file);
                 adopt(before.isGood(now) ? enrolment.next(before, signer) : enrolment.again(before, signerByKey));
                 requireSameTime(now);
                 noteNames(now);
@@ -192,7 +192,7 @@ public final class CredentialRenewal {
     }
 
     private void dropOutgoingRoot() throws IOException {
-        Optional<FileLock> lock = folder.lock("certificates");
+        Optional<FileLock> lock = directory.lock("certificates");
         if (lock.isEmpty()) {
             return;
         }
@@ -205,7 +205,7 @@ public final class CredentialRenewal {
     }
 
     private void tell() throws InterruptedException {
-        Optional<Standing> answered = wanted.get();
+        Optional<DesiredCredentials> answered = wanted.get();
         Credentials credentials = tls.credentials();
         try {
             listener.inUse(credentials.root());

@@ -17,7 +17,7 @@ public record NodeIdentity(String nodeId, NodeRole role, String clusterId) imple
      * @throws CertificateException if the subject is not that of a node
      */
     public static NodeIdentity of(X509Certificate certificate) throws CertificateException {
-        Subject subject = Subject.of(certificate);
+        CertificateSubject subject = CertificateSubject.of(certificate);
         NodeRole role = NodeRole.ofUnit(subject.unit())
                 .orElseThrow(() -> new CertificateException("the certificate names no role of a node"));
         return new NodeIdentity(subject.name(), role, subject.organisation());

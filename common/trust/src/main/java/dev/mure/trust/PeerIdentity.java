@@ -16,7 +16,7 @@ public sealed interface PeerIdentity permits NodeIdentity, OperatorIdentity {
      * @throws CertificateException if the subject is neither that of a node nor that of an operator
      */
     static PeerIdentity of(X509Certificate certificate) throws CertificateException {
-        Subject subject = Subject.of(certificate);
+        CertificateSubject subject = CertificateSubject.of(certificate);
         Optional<OperatorRole> operator = OperatorRole.ofUnit(subject.unit());
         return operator.isPresent()
                 ? new OperatorIdentity(subject.name(), operator.get(), subject.organisation())

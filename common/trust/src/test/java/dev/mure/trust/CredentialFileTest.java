@@ -3,7 +3,7 @@ package dev.mure.trust;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,13 +19,13 @@ class CredentialFileTest {
     private final TestAuthority cluster = new TestAuthority();
     @TempDir
     private Path dir;
-    private DataFolder folder;
+    private DataDirectory directory;
     private CredentialFile file;
 
     @BeforeEach
     void open() throws IOException {
-        folder = DataFolder.open(dir.resolve("node"));
-        file = new CredentialFile(folder);
+        directory = DataDirectory.open(dir.resolve("node"));
+        file = new CredentialFile(directory);
     }
 
     @Test
@@ -44,7 +44,7 @@ class CredentialFileTest {
     void onlyItsOwnerMayReadIt() throws Exception {
         file.write(cluster.credentials("n", NodeRole.WORKER));
         assertThat(permissions(file.path())).isEqualTo("rw-------");
-        assertThat(permissions(folder.resolve("certificates"))).isEqualTo("rwx------");
+        assertThat(permissions(directory.resolve("certificates"))).isEqualTo("rwx------");
     }
 
     @Test
@@ -58,7 +58,7 @@ class CredentialFileTest {
     @Test
     void aRequestIsRepeatedWithTheSameKeyUntilItIsAnswered() throws Exception {
         KeyPair first = file.requestKeys();
-        KeyPair second = new CredentialFile(folder).requestKeys();
+        KeyPair second = new CredentialFile(directory).requestKeys();
         assertThat(second.getPublic()).isEqualTo(first.getPublic());
         assertThat(second.getPrivate()).isEqualTo(first.getPrivate());
         file.write(cluster.credentials("n", NodeRole.WORKER));
@@ -69,7 +69,7 @@ class CredentialFileTest {
     void aTokenTakesNoCertificateOfAnotherCluster() {
         JoinToken token = JoinToken.of(new TestAuthority().authority.root(), JoinToken.newSecret(cluster.random));
         NodeIdentity node = new NodeIdentity("n", NodeRole.WORKER, TestAuthority.CLUSTER);
-        assertThatThrownBy(() -> new Enrolment(file).first(token, cluster.signer(node, Instant.now())))
+        assertThatThrownBy(() -> new CertificateEnroller(file).first(token, cluster.signer(node, Instant.now())))
                 .isInstanceOf(IOException.class).hasMessageContaining("another cluster");
         assertThat(file.path()).doesNotExist();
     }
@@ -97,11 +97,11 @@ class CredentialFileTest {
 
     @Test
     void theAuthorityIsKeptUntilTheStateHasIt() throws Exception {
-        AuthorityFile authority = new AuthorityFile(folder, Secrecy.NONE);
+        AuthorityFile authority = new AuthorityFile(directory, SecretCipher.NONE);
         assertThat(authority.read()).isEmpty();
         authority.write(cluster.authority);
         assertThat(authority.read().orElseThrow().root()).isEqualTo(cluster.authority.root());
-        assertThat(permissions(folder.resolve("new-authority.pem"))).isEqualTo("rw-------");
+        assertThat(permissions(directory.resolve("new-authority.pem"))).isEqualTo("rw-------");
         authority.delete();
         assertThat(authority.read()).isEmpty();
     }

@@ -2,7 +2,7 @@ package dev.mure.trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import java.io.IOException;
 import java.nio.channels.FileLock;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ class CredentialRenewalTest {
     private final List<RootCertificate> told = new ArrayList<>();
     @TempDir
     private Path dir;
-    private DataFolder folder;
+    private DataDirectory directory;
     private CredentialFile file;
     private Credentials first;
     private NodeTls tls;
@@ -45,15 +45,15 @@ class CredentialRenewalTest {
 
     @BeforeEach
     void enrol() throws IOException {
-        folder = DataFolder.open(dir.resolve("node"));
-        file = new CredentialFile(folder);
+        directory = DataDirectory.open(dir.resolve("node"));
+        file = new CredentialFile(directory);
         first = cluster.credentials(NODE, issued);
         file.write(first);
         tls = new NodeTls(first);
     }
 
     private CredentialRenewal renewal(Instant now) {
-        return new CredentialRenewal(folder, tls, request -> {
+        return new CredentialRenewal(directory, tls, request -> {
             asked.incrementAndGet();
             if (trouble.isPresent()) {
                 throw new IOException(trouble.get());
@@ -66,7 +66,7 @@ class CredentialRenewalTest {
 
     /** One that only a signer can help that is not shown the certificate, and knows these keys. */
     private CredentialRenewal lockedOut(Instant now, byte[]... known) {
-        return new CredentialRenewal(folder, tls, _ -> {
+        return new CredentialRenewal(directory, tls, _ -> {
             throw new AssertionError("nobody accepts the certificate that was shown");
         }, request -> {
             asked.incrementAndGet();
@@ -153,7 +153,7 @@ class CredentialRenewalTest {
     @Test
     void aManagerGetsTheNamesThatItsCertificateLacks() throws Exception {
         enrolAsManagerWithoutHosts();
-        CredentialRenewal renewal = new CredentialRenewal(folder, tls, cluster.signer(MANAGER, issued),
+        CredentialRenewal renewal = new CredentialRenewal(directory, tls, cluster.signer(MANAGER, issued),
                 cluster.signer(MANAGER, issued), told::add, cluster.random);
         renewal.step(issued);
         Credentials named = tls.credentials();
@@ -165,9 +165,9 @@ class CredentialRenewalTest {
     @Test
     void asksRarelyForNamesThatAnOlderLeaderDoesNotSign() throws Exception {
         enrolAsManagerWithoutHosts();
-        CredentialRenewal renewal = new CredentialRenewal(folder, tls, request -> {
+        CredentialRenewal renewal = new CredentialRenewal(directory, tls, request -> {
             asked.incrementAndGet();
-            return new Enrolment.Signed(cluster.authority.issue(CertificateRequest.parse(request).publicKey(), MANAGER,
+            return new CertificateEnroller.Signed(cluster.authority.issue(CertificateRequest.parse(request).publicKey(), MANAGER,
                     cluster.random, issued), cluster.authority.root(), Optional.empty());
         }, cluster.signer(MANAGER, issued), told::add, cluster.random);
         for (int second = 0; second < 3_600; second++) {
@@ -219,9 +219,9 @@ class CredentialRenewalTest {
         assertThat(tls.credentials()).isNotEqualTo(first);
     }
 
-    private static Standing wanted(Credentials credentials, boolean exchanging, String known) {
-        return new Standing(NodeRole.WORKER, Set.of(),
-                Optional.of(new RootStanding(credentials.rootDigest(), exchanging, known)));
+    private static DesiredCredentials wanted(Credentials credentials, boolean exchanging, String known) {
+        return new DesiredCredentials(NodeRole.WORKER, Set.of(),
+                Optional.of(new RootStatus(credentials.rootDigest(), exchanging, known)));
     }
 
     @Test
@@ -238,22 +238,22 @@ class CredentialRenewalTest {
     void followsWhenTheRootIsReplaced() throws Exception {
         CertificateAuthority successor = cluster.successor();
         OutgoingRoot outgoing = cluster.authority.standBehind(successor.root(), cluster.random, issued);
-        CredentialRenewal renewal = new CredentialRenewal(folder, tls,
-                request -> new Enrolment.Signed(
+        CredentialRenewal renewal = new CredentialRenewal(directory, tls,
+                request -> new CertificateEnroller.Signed(
                         successor.issue(CertificateRequest.parse(request).publicKey(), NODE, cluster.random, issued),
                         successor.root(), Optional.of(outgoing)),
                 cluster.signer(NODE, issued), told::add, cluster.random);
         String newRoot = HexFormat.of().formatHex(successor.root().digest());
 
-        renewal.want(new Standing(NodeRole.WORKER, Set.of(),
-                Optional.of(new RootStanding(newRoot, true, first.rootDigest()))));
+        renewal.want(new DesiredCredentials(NodeRole.WORKER, Set.of(),
+                Optional.of(new RootStatus(newRoot, true, first.rootDigest()))));
         renewal.step(issued);
         assertThat(tls.credentials().root()).isEqualTo(successor.root());
         assertThat(tls.credentials().outgoing()).contains(outgoing);
         assertThat(file.read()).contains(tls.credentials());
         assertThat(told).containsExactly(successor.root());
 
-        renewal.want(new Standing(NodeRole.WORKER, Set.of(), Optional.of(new RootStanding(newRoot, false, newRoot))));
+        renewal.want(new DesiredCredentials(NodeRole.WORKER, Set.of(), Optional.of(new RootStatus(newRoot, false, newRoot))));
         renewal.step(issued);
         assertThat(tls.credentials().outgoing()).isEmpty();
         assertThat(file.read()).contains(tls.credentials());
@@ -269,7 +269,7 @@ class CredentialRenewalTest {
         tls.adopt(renewed);
         CredentialRenewal renewal = renewal(issued);
         renewal.want(wanted(renewed, false, renewed.rootDigest()));
-        try (FileLock _ = folder.lock("certificates").orElseThrow()) {
+        try (FileLock _ = directory.lock("certificates").orElseThrow()) {
             assertThat(renewal.step(issued)).isLessThanOrEqualTo(Duration.ofSeconds(1));
         }
         renewal.step(issued);
@@ -279,7 +279,7 @@ class CredentialRenewalTest {
     @Test
     void takesNoCertificateOfARootThatNoTrustedOneStandsBehind() throws Exception {
         TestAuthority strangers = new TestAuthority();
-        new CredentialRenewal(folder, tls, strangers.signer(NODE, due), strangers.signer(NODE, due), told::add,
+        new CredentialRenewal(directory, tls, strangers.signer(NODE, due), strangers.signer(NODE, due), told::add,
                 cluster.random).step(due);
         assertThat(tls.credentials()).isEqualTo(first);
     }
@@ -287,7 +287,7 @@ class CredentialRenewalTest {
     @Test
     void takesNoCertificateOfAnotherNode() throws Exception {
         NodeIdentity other = new NodeIdentity("other", NodeRole.WORKER, TestAuthority.CLUSTER);
-        new CredentialRenewal(folder, tls, cluster.signer(other, due), cluster.signer(other, due), told::add,
+        new CredentialRenewal(directory, tls, cluster.signer(other, due), cluster.signer(other, due), told::add,
                 cluster.random).step(due);
         assertThat(tls.credentials()).isEqualTo(first);
         assertThat(file.read()).contains(first);

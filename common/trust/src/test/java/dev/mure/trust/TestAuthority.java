@@ -47,10 +47,10 @@ final class TestAuthority {
     }
 
     /** Signs whatever it is asked to, for that node. */
-    Enrolment.Signer signer(NodeIdentity node, Instant now) {
+    CertificateEnroller.Signer signer(NodeIdentity node, Instant now) {
         return request -> {
             CertificateRequest wanted = CertificateRequest.parse(request);
-            return new Enrolment.Signed(authority.issue(wanted.publicKey(), node, wanted.names(),
+            return new CertificateEnroller.Signed(authority.issue(wanted.publicKey(), node, wanted.names(),
                     CertificateAuthority.NODE_LIFETIME, random, now), authority.root(), Optional.empty());
         };
     }

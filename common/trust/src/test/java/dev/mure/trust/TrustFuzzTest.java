@@ -1,7 +1,7 @@
 package dev.mure.trust;
 
 import dev.mure.fuzz.Fuzz;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ class TrustFuzzTest {
     private final Credentials credentials = cluster.credentials("m1", NodeRole.MANAGER);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void joinTokens() {
@@ -61,7 +61,7 @@ class TrustFuzzTest {
 
     @Test
     void credentialFiles() throws IOException {
-        CredentialFile file = new CredentialFile(DataFolder.open(folder));
+        CredentialFile file = new CredentialFile(DataDirectory.open(directory));
         file.write(credentials);
         Fuzz.refusing(IOException.class).texts(List.of(Files.readString(file.path())), Fuzz.runs() / 4, text -> {
             Files.write(file.path(), text.getBytes(StandardCharsets.UTF_8));

@@ -3,7 +3,7 @@ package dev.mure.it.bench;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,7 @@ public final class BenchMain {
                 Map.entry("requests", new RequestsBenchmark()),
                 Map.entry("docker-clients", new DockerClientsBenchmark()),
                 Map.entry("fleet", new FleetBenchmark()),
-                Map.entry("rest", new RestBenchmark()),
+                Map.entry("rest", new IdleBenchmark()),
                 Map.entry("followers", new FollowersBenchmark()),
                 Map.entry("import", new ImportBenchmark()),
                 Map.entry("ingress", new IngressBenchmark()),
@@ -48,7 +48,7 @@ public final class BenchMain {
             JsonObject result = new JsonObject();
             result.addProperty("name", name);
             for (Map.Entry<String, JsonElement> entry : benchmark
-                    .run(new Options(rest, benchmark.options(), benchmark.flags())).entrySet()) {
+                    .run(new CommandLineOptions(rest, benchmark.options(), benchmark.flags())).entrySet()) {
                 result.add(entry.getKey(), entry.getValue());
             }
             System.out.println(new GsonBuilder().disableHtmlEscaping().create().toJson(result));

@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import java.util.List;
 
 /** Something that can be measured. */
@@ -16,5 +16,5 @@ interface Benchmark {
     }
 
     /** Measures, and returns what goes to standard output beside the name. */
-    JsonObject run(Options options) throws Exception;
+    JsonObject run(CommandLineOptions options) throws Exception;
 }

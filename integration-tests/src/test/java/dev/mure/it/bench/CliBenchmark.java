@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
@@ -20,7 +20,7 @@ final class CliBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) {
+    public JsonObject run(CommandLineOptions options) {
         int count = options.number("--samples", 50);
         Measurements samples = new Measurements();
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 1), new AgentRuntime.Processes())) {

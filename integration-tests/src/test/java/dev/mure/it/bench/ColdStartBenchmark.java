@@ -1,9 +1,9 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.Figures;
+import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -33,7 +33,7 @@ final class ColdStartBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws IOException {
+    public JsonObject run(CommandLineOptions options) throws IOException {
         int tasks = options.number("--tasks", 100_000);
         int starts = options.number("--starts", 3);
         Measurements ready = new Measurements();
@@ -56,7 +56,7 @@ final class ColdStartBenchmark implements Benchmark {
                 BenchMain.progress("start " + i + " of " + starts + ": ready and written to after "
                         + Measurements.rounded(secondsSince(begun)) + " s");
             }
-            Figures leader = Figures.of(cluster.awaitLeader());
+            ScrapedMetrics leader = ScrapedMetrics.of(cluster.awaitLeader());
             json.addProperty("tasks_held", leader.value("mure_state_objects{kind=\"task\"}"));
             json.addProperty("snapshot_bytes", leader.values().getOrDefault("mure_snapshot_bytes", 0.0));
             json.addProperty("leader_resident_bytes", leader.value("process_resident_memory_bytes"));
@@ -81,7 +81,7 @@ final class ColdStartBenchmark implements Benchmark {
     private static double held(LocalCluster cluster) throws IOException {
         double least = Double.MAX_VALUE;
         for (ManagerNode manager : cluster.managers()) {
-            least = Math.min(least, Figures.of(manager).value("mure_state_objects{kind=\"task\"}"));
+            least = Math.min(least, ScrapedMetrics.of(manager).value("mure_state_objects{kind=\"task\"}"));
         }
         return least;
     }

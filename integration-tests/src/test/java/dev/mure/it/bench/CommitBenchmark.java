@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,25 +25,25 @@ final class CommitBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws IOException, InterruptedException {
+    public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
         boolean throughLeader = options.choice("--through", "leader", "follower").equals("leader");
         JsonObject json = new JsonObject();
         json.addProperty("measured", "acknowledged writes of 256 bytes through the " + (throughLeader
                 ? "leader"
                 : "follower") + "'s HTTP door, 3 members, fsync: one client, then many");
-        try (WrittenStore mure = MureStore.start(throughLeader)) {
+        try (ReplicatedStore mure = MureStore.start(throughLeader)) {
             measure(mure, options, json);
         }
         Optional<Path> etcd = options.has("--no-etcd") ? Optional.empty() : EtcdStore.program();
         if (etcd.isPresent()) {
-            try (WrittenStore store = EtcdStore.start(etcd.get(), throughLeader)) {
+            try (ReplicatedStore store = EtcdStore.start(etcd.get(), throughLeader)) {
                 measure(store, options, json);
             }
         }
         return json;
     }
 
-    private static void measure(WrittenStore store, Options options, JsonObject json)
+    private static void measure(ReplicatedStore store, CommandLineOptions options, JsonObject json)
             throws IOException, InterruptedException {
         int clients = options.number("--clients", 64);
         Duration warmUp = Duration.ofSeconds(options.number("--warm-up", 10));

@@ -1,9 +1,9 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.ProcessorTime;
+import dev.mure.it.cluster.CpuTime;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -33,7 +33,7 @@ final class DockerClientsBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws IOException, InterruptedException {
+    public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
         int count = options.number("--clients", 200);
         int seconds = options.number("--seconds", 20);
         JsonObject json = new JsonObject();
@@ -50,7 +50,7 @@ final class DockerClientsBenchmark implements Benchmark {
             }
             Thread.sleep(WARM_UP);
             long before = requests.get();
-            ProcessorTime processor = new ProcessorTime(leader.process().pid());
+            CpuTime processor = new CpuTime(leader.process().pid());
             Thread.sleep(Duration.ofSeconds(seconds));
             json.addProperty("processors", processor.cores());
             json.addProperty("requests_a_second_of_each", (double) (requests.get() - before) / seconds / count);

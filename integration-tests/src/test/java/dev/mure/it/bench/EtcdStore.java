@@ -24,13 +24,13 @@ import org.awaitility.Awaitility;
  * Three members of etcd, for comparison. A write is a {@code Put} of a value of 256 bytes under one key, through etcd's HTTP door
  * (its gRPC gateway), without TLS.
  */
-final class EtcdStore implements WrittenStore {
+final class EtcdStore implements ReplicatedStore {
 
     private static final Duration START_LIMIT = Duration.ofSeconds(30);
     private static final int MEMBERS = 3;
     private static final String PADDING = "x".repeat(246);
 
-    private final TestFolder folder = TestFolder.create();
+    private final TestFolder directory = TestFolder.create();
     private final List<Process> members = new ArrayList<>();
     private final List<Integer> clientPorts = Stream.generate(FreePorts::next).limit(MEMBERS).toList();
     private int asked;
@@ -67,7 +67,7 @@ final class EtcdStore implements WrittenStore {
         }
         for (int i = 0; i < MEMBERS; i++) {
             members.add(new ProcessBuilder(program.toString(), "--name", names.get(i),
-                    "--data-dir", folder.folder(names.get(i)).toString(),
+                    "--data-dir", directory.folder(names.get(i)).toString(),
                     "--listen-client-urls", url(clientPorts.get(i)),
                     "--advertise-client-urls", url(clientPorts.get(i)),
                     "--listen-peer-urls", url(peerPorts.get(i)),
@@ -75,7 +75,7 @@ final class EtcdStore implements WrittenStore {
                     "--initial-cluster", String.join(",", initial), "--initial-cluster-state", "new",
                     "--logger", "zap", "--log-level", "error")
                     .redirectErrorStream(true)
-                    .redirectOutput(folder.path().resolve(names.get(i) + ".log").toFile())
+                    .redirectOutput(directory.path().resolve(names.get(i) + ".log").toFile())
                     .start());
         }
     }
@@ -143,6 +143,6 @@ final class EtcdStore implements WrittenStore {
             member.destroyForcibly();
             member.onExit().join();
         }
-        folder.close();
+        directory.close();
     }
 }

@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
@@ -43,7 +43,7 @@ final class FailoverBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws IOException, InterruptedException {
+    public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
         int kills = options.number("--kills", 20);
         if (options.has("--planned") && options.has("--rollout")) {
             throw new IllegalArgumentException("--planned and --rollout are two benchmarks: give one of them");

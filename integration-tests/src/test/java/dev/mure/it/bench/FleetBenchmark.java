@@ -3,11 +3,11 @@ package dev.mure.it.bench;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.browser.Browser;
 import dev.mure.it.cluster.ProcessMemory;
-import dev.mure.it.cluster.ProcessorTime;
+import dev.mure.it.cluster.CpuTime;
 import dev.mure.it.fleet.Fleet;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
@@ -48,7 +48,7 @@ final class FleetBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws IOException, InterruptedException {
+    public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
         int agents = options.number("--agents", 100);
         int tasks = options.number("--tasks", 20 * agents);
         if (agents < 10 || tasks < UPDATED_TASKS) {
@@ -69,7 +69,7 @@ final class FleetBenchmark implements Benchmark {
             run.rest();
             run.list();
             if (Browser.isInstalled() && !options.has("--no-page")) {
-                new PageFigures(cluster, "service-0").measure(json);
+                new UiMeasurements(cluster, "service-0").measure(json);
             }
             run.update();
             for (int i = 1; i <= DEAD_NODES; i++) {
@@ -102,7 +102,7 @@ final class FleetBenchmark implements Benchmark {
         void rest() throws IOException, InterruptedException {
             Thread.sleep(REST);
             long leader = cluster.leader().process().pid();
-            ProcessorTime processor = new ProcessorTime(leader);
+            CpuTime processor = new CpuTime(leader);
             Thread.sleep(REST);
             note("rest_leader_cores", processor.cores());
             count("leader_resident_mb", ProcessMemory.resident(leader) >> 10);
@@ -119,7 +119,7 @@ final class FleetBenchmark implements Benchmark {
         }
 
         void update() {
-            ProcessorTime processor = new ProcessorTime(cluster.leader().process().pid());
+            CpuTime processor = new CpuTime(cluster.leader().process().pid());
             time("update_s", () -> cluster.control().updateImage(UPDATED, "web:2"),
                     () -> fleet.running("web:2") == UPDATED_TASKS);
             note("update_leader_processor_s", processor.used().toMillis() / 1e3);

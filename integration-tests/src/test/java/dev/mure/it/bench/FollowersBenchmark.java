@@ -3,7 +3,7 @@ package dev.mure.it.bench;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.cluster.TestImages;
@@ -36,7 +36,7 @@ final class FollowersBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws IOException, InterruptedException {
+    public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
         int count = options.number("--followers", 100);
         JsonObject json = new JsonObject();
         json.addProperty("measured", "memory for followers of `service logs`, half of which read nothing, in MB");

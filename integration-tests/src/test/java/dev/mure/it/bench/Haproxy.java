@@ -25,29 +25,29 @@ final class Haproxy implements AutoCloseable {
             """;
 
     private final Network.Host host;
-    private final Path folder;
+    private final Path directory;
     private final String trust;
     private final StringBuilder here = new StringBuilder(DEFAULTS);
     private final StringBuilder there = new StringBuilder(DEFAULTS);
     private final List<Process> processes = new ArrayList<>();
 
-    private Haproxy(Network.Host host, Path folder, String trust) {
+    private Haproxy(Network.Host host, Path directory, String trust) {
         this.host = host;
-        this.folder = folder;
+        this.directory = directory;
         this.trust = trust;
     }
 
     /** Passes nothing on yet. */
     static Haproxy prepare(Network.Host host) throws IOException {
-        Path folder = Files.createTempDirectory("mure-haproxy");
-        Path key = folder.resolve("key.pem");
-        Path certificate = folder.resolve("certificate.pem");
+        Path directory = Files.createTempDirectory("mure-haproxy");
+        Path key = directory.resolve("key.pem");
+        Path certificate = directory.resolve("certificate.pem");
         String _ = SystemCommand.run(List.of("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                 "ec_paramgen_curve:prime256v1", "-nodes",
                 "-days", "2", "-subj", "/CN=bench", "-keyout", key.toString(), "-out", certificate.toString()));
         Path both =
-                Files.writeString(folder.resolve("both.pem"), Files.readString(certificate) + Files.readString(key));
-        return new Haproxy(host, folder, "ssl crt " + both + " ca-file " + certificate + " verify required");
+                Files.writeString(directory.resolve("both.pem"), Files.readString(certificate) + Files.readString(key));
+        return new Haproxy(host, directory, "ssl crt " + both + " ca-file " + certificate + " verify required");
     }
 
     /** Answers with the port at which the first one passes on to a task. */
@@ -80,11 +80,11 @@ final class Haproxy implements AutoCloseable {
     }
 
     private void launch(String name, String config) throws IOException {
-        Path file = Files.writeString(folder.resolve(name + ".cfg"), config);
+        Path file = Files.writeString(directory.resolve(name + ".cfg"), config);
         List<String> command = new ArrayList<>(host.launcher());
         command.addAll(List.of("haproxy", "-db", "-f", file.toString()));
         processes.add(new ProcessBuilder(command)
-                .redirectError(folder.resolve(name + ".log").toFile())
+                .redirectError(directory.resolve(name + ".log").toFile())
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start());
     }
@@ -94,11 +94,11 @@ final class Haproxy implements AutoCloseable {
         for (Process process : processes) {
             var _ = process.destroyForcibly().onExit().join();
         }
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 Files.delete(file);
             }
         }
-        Files.delete(folder);
+        Files.delete(directory);
     }
 }

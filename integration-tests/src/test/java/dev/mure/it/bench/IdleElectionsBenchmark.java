@@ -1,8 +1,8 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
-import dev.mure.it.cluster.Figures;
+import dev.mure.it.CommandLineOptions;
+import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -35,7 +35,7 @@ final class IdleElectionsBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws IOException, InterruptedException {
+    public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
         int minutes = options.number("--minutes", 10);
         boolean busy = options.has("--busy");
         JsonObject json = new JsonObject();
@@ -45,7 +45,7 @@ final class IdleElectionsBenchmark implements Benchmark {
             cluster.awaitLeader();
             double electionsBefore = sum(cluster, ELECTIONS);
             double leadersBefore = sum(cluster, LEADERS);
-            double termBefore = Figures.of(cluster.awaitLeader()).value("mure_raft_term");
+            double termBefore = ScrapedMetrics.of(cluster.awaitLeader()).value("mure_raft_term");
             List<Process> burners = busy ? burners() : List.of();
             try {
                 long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
@@ -59,7 +59,7 @@ final class IdleElectionsBenchmark implements Benchmark {
             }
             json.addProperty("elections", (int) (sum(cluster, ELECTIONS) - electionsBefore));
             json.addProperty("leader_changes", (int) (sum(cluster, LEADERS) - leadersBefore));
-            json.addProperty("terms", (int) (Figures.of(cluster.awaitLeader()).value("mure_raft_term") - termBefore));
+            json.addProperty("terms", (int) (ScrapedMetrics.of(cluster.awaitLeader()).value("mure_raft_term") - termBefore));
         }
         return json;
     }
@@ -67,7 +67,7 @@ final class IdleElectionsBenchmark implements Benchmark {
     private static double sum(LocalCluster cluster, String counter) throws IOException {
         double sum = 0;
         for (ManagerNode manager : cluster.managers()) {
-            sum += Figures.of(manager).value(counter);
+            sum += ScrapedMetrics.of(manager).value(counter);
         }
         return sum;
     }

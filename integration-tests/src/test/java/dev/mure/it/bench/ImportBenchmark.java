@@ -3,10 +3,10 @@ package dev.mure.it.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.CommandLineOptions;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.swarm.RealSwarm;
-import dev.mure.it.traffic.Visits;
+import dev.mure.it.traffic.RequestLoad;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
@@ -25,7 +25,7 @@ final class ImportBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) {
+    public JsonObject run(CommandLineOptions options) {
         int rounds = options.number("--rounds", 5);
         RealSwarm swarm = new RealSwarm();
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 2), swarm.runtime(), swarm.network())) {
@@ -51,7 +51,7 @@ final class ImportBenchmark implements Benchmark {
     }
 
     private static Duration gap(RealSwarm swarm, MureCli mure, String... arguments) {
-        try (Visits visits = Visits.toRedis(swarm.network(), PORT, List.of(RealSwarm.WORKER), 1)) {
+        try (RequestLoad visits = RequestLoad.toRedis(swarm.network(), PORT, List.of(RealSwarm.WORKER), 1)) {
             awaitVisits(swarm);
             swarm.startImport(mure, arguments).await(Duration.ofMinutes(3)).succeeded();
             awaitVisits(swarm);
@@ -64,7 +64,7 @@ final class ImportBenchmark implements Benchmark {
     /** A gap counts only between answers. Redis numbers its connections: somebody else has come between two of ours. */
     private static void awaitVisits(RealSwarm swarm) {
         LongSupplier connection = () -> Long.parseLong(swarm.redis(RealSwarm.WORKER, PORT, "client id"));
-        Commands.awaiting("the visitors get answers").untilAsserted(() -> {
+        CommandWaits.awaiting("the visitors get answers").untilAsserted(() -> {
             long first = connection.getAsLong();
             assertThat(connection.getAsLong()).isGreaterThan(first + 1);
         });

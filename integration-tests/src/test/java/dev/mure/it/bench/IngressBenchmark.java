@@ -3,7 +3,7 @@ package dev.mure.it.bench;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.bench.HttpLoad.Kind;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
@@ -45,7 +45,7 @@ final class IngressBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws Exception {
+    public JsonObject run(CommandLineOptions options) throws Exception {
         int rounds = options.number("--rounds", 3);
         int seconds = options.number("--seconds", 2);
         JsonObject json = overLoopback(rounds, seconds);

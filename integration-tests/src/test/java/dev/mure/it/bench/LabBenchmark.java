@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.TestFolder;
@@ -16,7 +16,7 @@ final class LabBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) {
+    public JsonObject run(CommandLineOptions options) {
         int starts = options.number("--starts", 5);
         Measurements ready = new Measurements();
         try (TestFolder home = TestFolder.create()) {

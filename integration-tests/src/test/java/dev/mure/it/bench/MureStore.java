@@ -18,7 +18,7 @@ import java.util.UUID;
  * command line sends one: the smallest change that a user can ask for. It comes through the HTTP door, and is acknowledged when
  * it is on two disks and applied by the leader.
  */
-final class MureStore implements WrittenStore {
+final class MureStore implements ReplicatedStore {
 
     private static final String PADDING = "x".repeat(246);
 

@@ -2,7 +2,7 @@ package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
 import dev.mure.client.MureClient;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.lab.AgentRuntime;
@@ -28,7 +28,7 @@ final class PortChangesBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws Exception {
+    public JsonObject run(CommandLineOptions options) throws Exception {
         int services = options.number("--services", 1_000);
         int changes = options.number("--changes", 50);
         int agents = options.number("--agents", 3);

@@ -1,13 +1,13 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.it.traffic.EngineHosts;
-import dev.mure.it.traffic.ServiceLife;
-import dev.mure.it.traffic.ServiceLife.Program;
-import dev.mure.it.traffic.Visits;
+import dev.mure.it.traffic.ServiceLifecycle;
+import dev.mure.it.traffic.ServiceLifecycle.Program;
+import dev.mure.it.traffic.RequestLoad;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -31,7 +31,7 @@ final class RequestsBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) {
+    public JsonObject run(CommandLineOptions options) {
         int rounds = options.number("--rounds", 10);
         JsonObject json = new JsonObject();
         json.addProperty("measured", "requests to a published port without an answer while everything changes");
@@ -41,12 +41,12 @@ final class RequestsBenchmark implements Benchmark {
         Network network = containers ? hosts.network() : NamespaceNetwork.create();
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 3), runtime, network)) {
             TestImages.addTo(cluster);
-            ServiceLife service = new ServiceLife(cluster, containers ? Program.CONTAINER : Program.PROCESS);
+            ServiceLifecycle service = new ServiceLifecycle(cluster, containers ? Program.CONTAINER : Program.PROCESS);
             service.begin();
             long begun = System.nanoTime();
-            try (Visits visits = containers
-                    ? Visits.toRedis(network, 8080, NODES, CLIENTS)
-                    : Visits.toPort(8080, network, NODES, CLIENTS)) {
+            try (RequestLoad visits = containers
+                    ? RequestLoad.toRedis(network, 8080, NODES, CLIENTS)
+                    : RequestLoad.toPort(8080, network, NODES, CLIENTS)) {
                 for (int round = 1; round <= rounds; round++) {
                     service.goOn();
                     if (containers) {
@@ -55,7 +55,7 @@ final class RequestsBenchmark implements Benchmark {
                     BenchMain.progress("round " + round + " of " + rounds + " after "
                             + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun) + " s");
                 }
-                Visits.Count count = visits.end();
+                RequestLoad.Count count = visits.end();
                 json.addProperty("requests", count.sent());
                 json.addProperty("lost", count.lost());
                 json.addProperty("slowest_ms", count.slowestMillis());

@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.docker.ContainerEvent;
 import dev.mure.it.docker.DockerEngine;
@@ -50,7 +50,7 @@ final class RollingUpdateBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws Exception {
+    public JsonObject run(CommandLineOptions options) throws Exception {
         int tasks = options.number("--tasks", 10);
         int parallelism = options.number("--parallelism", 1);
         Rounds rounds = new Rounds(options.number("--warm-up", 5), options.number("--rounds", 5));
@@ -102,7 +102,7 @@ final class RollingUpdateBenchmark implements Benchmark {
             List<Duration> rollback = rollback(manager, tasks);
             decisions.addAll(decisions(engine, beforeRollback));
             Instant beforeHand = Instant.now();
-            Optional<Duration> hand = engine.map(with -> new EngineByHand(with.api()).replace(OLD, NEW, tasks));
+            Optional<Duration> hand = engine.map(with -> new ManualUpdateBaseline(with.api()).replace(OLD, NEW, tasks));
             List<Duration> gaps = decisions(engine, beforeHand).stream().limit(tasks).toList();
             BenchMain.progress((round > 0 ? "round " + round : "warm-up") + ": update " + update.getLast().toMillis()
                     + " ms, rollback " + rollback.getLast().toMillis() + " ms"

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.ObservedService;
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -52,7 +52,7 @@ final class VirtualIpBenchmark implements Benchmark {
     }
 
     @Override
-    public JsonObject run(Options options) throws Exception {
+    public JsonObject run(CommandLineOptions options) throws Exception {
         int rounds = options.number("--rounds", 3);
         EngineHosts hosts = new EngineHosts("a1", "a2");
         try (LocalCluster cluster =

@@ -27,7 +27,7 @@ record WriteLoad(int clients, Histogram nanos, Duration took) {
     private static final int DIGITS = 3;
 
     /** Writes for that long. The first write that fails ends it all. */
-    static WriteLoad run(WrittenStore store, int clients, Duration duration)
+    static WriteLoad run(ReplicatedStore store, int clients, Duration duration)
             throws IOException, InterruptedException {
         AtomicInteger numbers = new AtomicInteger();
         List<Future<Histogram>> writers = new ArrayList<>();
@@ -46,9 +46,9 @@ record WriteLoad(int clients, Histogram nanos, Duration took) {
         return new WriteLoad(clients, all, Duration.ofNanos(System.nanoTime() - begun));
     }
 
-    private static Histogram write(WrittenStore store, AtomicInteger numbers, long end) throws IOException {
+    private static Histogram write(ReplicatedStore store, AtomicInteger numbers, long end) throws IOException {
         Histogram nanos = new Histogram(DIGITS);
-        try (WrittenStore.Client client = store.connect()) {
+        try (ReplicatedStore.Client client = store.connect()) {
             for (long now = System.nanoTime(); now < end;) {
                 client.write(numbers.incrementAndGet());
                 long after = System.nanoTime();

@@ -74,7 +74,7 @@ public final class Browser implements AutoCloseable {
 
     private static Optional<Path> onPath(String program) {
         return Stream.of(Objects.requireNonNullElse(System.getenv("PATH"), "").split(":"))
-                .map(folder -> Path.of(folder, program)).filter(Files::isExecutable).findFirst();
+                .map(directory -> Path.of(directory, program)).filter(Files::isExecutable).findFirst();
     }
 
     /** Loads it anew, also where only what stands behind {@code #} is another. */

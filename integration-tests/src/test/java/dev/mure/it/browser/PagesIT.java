@@ -59,7 +59,7 @@ class PagesIT {
     private static RunningUi ui;
 
     private final LocalCluster cluster = SHARED.get();
-    private Visitor ann;
+    private UiDriver ann;
     private Locator head;
     private Locator dialog;
 
@@ -86,7 +86,7 @@ class PagesIT {
 
     @BeforeEach
     void open() {
-        ann = new Visitor(browser);
+        ann = new UiDriver(browser);
         head = ann.at(".head");
         dialog = ann.at("dialog");
         browser.open(ui.address());
@@ -356,8 +356,8 @@ class PagesIT {
     }
 
     @Test
-    void showsAStackInItsOrderAndWhoDidWhat(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("compose.yml"), """
+    void showsAStackInItsOrderAndWhoDidWhat(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("compose.yml"), """
                 services:
                   api: {image: "api:4.2", depends_on: [db], deploy: {replicas: 2}, networks: [host]}
                   cart: {image: "cart:1.4", depends_on: [api], networks: [host]}
@@ -365,7 +365,7 @@ class PagesIT {
                 networks:
                   host: {external: true}
                 """);
-        MureCli carol = operator("carol", "admin", folder);
+        MureCli carol = operator("carol", "admin", directory);
         carol.run("stack", "deploy", "--detach", "-c", file.toString(), "shop").succeeded();
         ann.at("[data-stack=shop] a").click();
         ann.seesHeading("shop runs 3 services");
@@ -380,7 +380,7 @@ class PagesIT {
         ann.sees(ann.at(".events tr:has(.changes)").first(), "shop_api", "replicas 2 → 3", "carol");
         ann.findsItAccessible("events");
 
-        try (RunningUi reader = RunningUi.start(operator("bob", "read-only", folder))) {
+        try (RunningUi reader = RunningUi.start(operator("bob", "read-only", directory))) {
             browser.open(reader.address());
             ann.sees(ann.at("header"), "remote", "bob, read-only");
             for (String place : List.of("services/shop_api", "nodes/a1", "stacks/shop")) {
@@ -401,8 +401,8 @@ class PagesIT {
     }
 
     /** Somebody on another machine, with a context. */
-    private MureCli operator(String name, String role, Path folder) throws IOException {
-        Path port = folder.resolve("port");
+    private MureCli operator(String name, String role, Path directory) throws IOException {
+        Path port = directory.resolve("port");
         if (!Files.exists(port)) {
             try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
                 Files.writeString(port, Integer.toString(free.getLocalPort()));
@@ -412,9 +412,9 @@ class PagesIT {
             cluster.withFlags(follower, "--http-port", Files.readString(port)).process().start();
             cluster.awaitComplete();
         }
-        Path certificate = folder.resolve(name + ".pem");
+        Path certificate = directory.resolve(name + ".pem");
         mure("swarm client-certificate --role " + role + " -o " + certificate + " " + name);
-        MureCli user = cluster.cli("").with("MURE_CONFIG", folder.resolve(name).toString());
+        MureCli user = cluster.cli("").with("MURE_CONFIG", directory.resolve(name).toString());
         user.run("context", "create", "remote", "--host", "tcp://127.0.0.1:" + Files.readString(port), "--cert",
                 certificate.toString()).succeeded();
         return user.with("MURE_CONTEXT", "remote");

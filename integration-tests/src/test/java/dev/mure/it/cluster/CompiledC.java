@@ -25,10 +25,10 @@ final class CompiledC {
      */
     static Optional<Path> make(String source, String... options) {
         try (InputStream text = CompiledC.class.getResourceAsStream("/" + source)) {
-            Path folder = Files.createDirectories(Path.of("target", "compiled-c").toAbsolutePath());
-            Path code = folder.resolve(source);
+            Path directory = Files.createDirectories(Path.of("target", "compiled-c").toAbsolutePath());
+            Path code = directory.resolve(source);
             Files.copy(Objects.requireNonNull(text), code, StandardCopyOption.REPLACE_EXISTING);
-            Path made = folder.resolve(source.replace(".c", "-" + ProcessHandle.current().pid()));
+            Path made = directory.resolve(source.replace(".c", "-" + ProcessHandle.current().pid()));
             List<String> command = new ArrayList<>(List.of("cc", "-O2"));
             command.addAll(List.of(options));
             command.addAll(List.of("-o", made.toString(), code.toString()));

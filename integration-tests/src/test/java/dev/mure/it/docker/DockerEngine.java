@@ -76,7 +76,7 @@ public final class DockerEngine implements AutoCloseable {
         if (program().isEmpty()) {
             return Optional.of("dockerd is not installed");
         }
-        if (MachineImages.redis().isEmpty()) {
+        if (HostImages.redis().isEmpty()) {
             return Optional.of("redis-server, which the images are made of, is not installed");
         }
         return Optional.empty();
@@ -114,7 +114,7 @@ public final class DockerEngine implements AutoCloseable {
                 throw new IllegalStateException(
                         "the first dockerd in the PATH is too old: API " + wanted + " is asked for");
             }
-            MachineImages.makeRedis(engine.api());
+            HostImages.makeRedis(engine.api());
             return engine;
         } catch (Throwable e) {
             engine.close();
@@ -201,7 +201,7 @@ public final class DockerEngine implements AutoCloseable {
 
     private static Optional<Path> find(String program) {
         return Stream.of((System.getenv("PATH") + File.pathSeparator + USUAL_PLACES).split(File.pathSeparator, -1))
-                .map(folder -> Path.of(folder, program))
+                .map(directory -> Path.of(directory, program))
                 .filter(Files::isExecutable)
                 .findFirst();
     }
@@ -209,15 +209,15 @@ public final class DockerEngine implements AutoCloseable {
     /** A daemon that we started, with all that it has in one folder. */
     private static final class OwnDaemon implements AutoCloseable {
 
-        private final TestFolder folder;
+        private final TestFolder directory;
         private final Path log;
         private final List<String> command;
         private Process process;
         private boolean killed;
         private final Thread atExit = new Thread(this::stop, "stop-dockerd");
 
-        private OwnDaemon(TestFolder folder, Path log, List<String> command) {
-            this.folder = folder;
+        private OwnDaemon(TestFolder directory, Path log, List<String> command) {
+            this.directory = directory;
             this.log = log;
             this.command = command;
             this.process = launch();
@@ -226,18 +226,18 @@ public final class DockerEngine implements AutoCloseable {
 
         /** @param launcher of the host that it has for itself; empty on this machine */
         static OwnDaemon start(Path program, List<Trait> traits, List<String> launcher) {
-            TestFolder folder = TestFolder.create();
+            TestFolder directory = TestFolder.create();
             List<String> command = new ArrayList<>(launcher);
             if (traits.contains(Trait.NO_CONTROLLERS)) {
-                command.addAll(withOwnMounts(WITHOUT_CONTROLLERS, folder));
+                command.addAll(withOwnMounts(WITHOUT_CONTROLLERS, directory));
             }
             // Each call is in its debug log.
             command.addAll(List.of(program.toString(),
-                    "--host", "unix://" + folder.path().resolve("docker.sock"),
-                    "--data-root", folder.path().resolve("data").toString(),
-                    "--exec-root", folder.path().resolve("exec").toString(),
-                    "--pidfile", folder.path().resolve("pid").toString(),
-                    "--config-file", configuration(folder).toString(), "--log-level", "debug",
+                    "--host", "unix://" + directory.path().resolve("docker.sock"),
+                    "--data-root", directory.path().resolve("data").toString(),
+                    "--exec-root", directory.path().resolve("exec").toString(),
+                    "--pidfile", directory.path().resolve("pid").toString(),
+                    "--config-file", configuration(directory).toString(), "--log-level", "debug",
                     "--node-generic-resource", "gpu=" + GPU));
             if (launcher.isEmpty() || !traits.contains(Trait.DEFAULT_BRIDGE)) {
                 command.addAll(List.of("--bridge", "none"));
@@ -249,13 +249,13 @@ public final class DockerEngine implements AutoCloseable {
             if (traits.contains(Trait.LIVE_RESTORE)) {
                 command.add(LIVE_RESTORE);
             }
-            OwnDaemon daemon = new OwnDaemon(folder, folder.path().resolve("dockerd.log"), command);
+            OwnDaemon daemon = new OwnDaemon(directory, directory.path().resolve("dockerd.log"), command);
             daemon.awaitAnswer();
             return daemon;
         }
 
-        private static List<String> withOwnMounts(String script, TestFolder folder) {
-            return List.of("unshare", "--mount", "sh", "-c", script, "sh", folder.path().getFileName().toString());
+        private static List<String> withOwnMounts(String script, TestFolder directory) {
+            return List.of("unshare", "--mount", "sh", "-c", script, "sh", directory.path().getFileName().toString());
         }
 
         private Process launch() {
@@ -269,7 +269,7 @@ public final class DockerEngine implements AutoCloseable {
 
         void kill() {
             // Its containerd dies with it; the next engine must not take that for alive.
-            long containerd = Long.parseLong(read(folder.path().resolve("exec/containerd/containerd.pid")).strip());
+            long containerd = Long.parseLong(read(directory.path().resolve("exec/containerd/containerd.pid")).strip());
             killed = true;
             process.destroyForcibly();
             await("dockerd is gone").atMost(STOP_LIMIT).pollInterval(Duration.ofMillis(50))
@@ -278,7 +278,7 @@ public final class DockerEngine implements AutoCloseable {
         }
 
         void loseMachine() {
-            String ours = folder.path().resolve("exec").toString();
+            String ours = directory.path().resolve("exec").toString();
             List<ProcessHandle> containers = ProcessHandle.allProcesses()
                     .filter(shim -> shim.info().command().orElse("").contains("containerd-shim")
                             && shim.info().commandLine().orElse("").contains(ours))
@@ -290,7 +290,7 @@ public final class DockerEngine implements AutoCloseable {
                     .until(() -> containers.stream().noneMatch(ProcessHandle::isAlive));
             try {
                 unmount();
-                new ProcessBuilder("rm", "-rf", ours, folder.path().resolve("pid").toString()).inheritIO().start()
+                new ProcessBuilder("rm", "-rf", ours, directory.path().resolve("pid").toString()).inheritIO().start()
                         .waitFor();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -313,9 +313,9 @@ public final class DockerEngine implements AutoCloseable {
         }
 
         /** The machine's own configuration is for the machine's own daemon. */
-        private static Path configuration(TestFolder folder) {
+        private static Path configuration(TestFolder directory) {
             try {
-                return Files.writeString(folder.path().resolve("daemon.json"), usesContainerdStore()
+                return Files.writeString(directory.path().resolve("daemon.json"), usesContainerdStore()
                         ? "{\"features\": {\"containerd-snapshotter\": true}}\n"
                         : "{}\n");
             } catch (IOException e) {
@@ -343,14 +343,14 @@ public final class DockerEngine implements AutoCloseable {
         }
 
         Path socket() {
-            return folder.path().resolve("docker.sock");
+            return directory.path().resolve("docker.sock");
         }
 
         @Override
         public void close() {
             Runtime.getRuntime().removeShutdownHook(atExit);
             stop();
-            folder.close();
+            directory.close();
         }
 
         /** Else they would outlive it, whatever became of the test. */
@@ -376,7 +376,7 @@ public final class DockerEngine implements AutoCloseable {
                 }
                 unmount();
                 if (command.contains(WITHOUT_CONTROLLERS)) {
-                    new ProcessBuilder(withOwnMounts(CONTROLLERS_AGAIN, folder)).inheritIO().start().waitFor();
+                    new ProcessBuilder(withOwnMounts(CONTROLLERS_AGAIN, directory)).inheritIO().start().waitFor();
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -389,7 +389,7 @@ public final class DockerEngine implements AutoCloseable {
         /** Below our folder, the deepest first. */
         private List<String> mounts() throws IOException {
             try (Stream<String> lines = Files.lines(Path.of("/proc/self/mounts"), StandardCharsets.UTF_8)) {
-                return lines.map(line -> line.split(" ")[1]).filter(point -> point.startsWith(folder.path() + "/"))
+                return lines.map(line -> line.split(" ")[1]).filter(point -> point.startsWith(directory.path() + "/"))
                         .toList().reversed();
             }
         }

@@ -25,28 +25,28 @@ public final class PrivateRegistry implements AutoCloseable {
     /** Of the password, as the registry wants it. */
     private static final String HASH = "$2y$05$abcdefghijklmnopqrstuuNVXGaLYLQAVAYUR4orGBE6nEpOm8RSm";
 
-    private final TestFolder folder;
+    private final TestFolder directory;
     private final int port = FreePorts.next();
     private Process process;
 
-    private PrivateRegistry(TestFolder folder) throws IOException {
-        this.folder = folder;
+    private PrivateRegistry(TestFolder directory) throws IOException {
+        this.directory = directory;
         admit(USER);
-        Files.writeString(folder.path().resolve("config.yml"), """
+        Files.writeString(directory.path().resolve("config.yml"), """
                 version: 0.1
                 log: {level: error, accesslog: {disabled: true}}
                 storage: {filesystem: {rootdirectory: %1$s/data}}
                 http: {addr: "127.0.0.1:%2$d"}
                 auth: {htpasswd: {realm: test, path: %1$s/users}}
-                """.formatted(folder.path(), port));
-        Files.writeString(folder.folder("user").resolve("config.json"), config(PASSWORD));
+                """.formatted(directory.path(), port));
+        Files.writeString(directory.folder("user").resolve("config.json"), config(PASSWORD));
         process = launch();
     }
 
     private Process launch() throws IOException {
-        return new ProcessBuilder(PROGRAM.toString(), "serve", folder.path().resolve("config.yml").toString())
+        return new ProcessBuilder(PROGRAM.toString(), "serve", directory.path().resolve("config.yml").toString())
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(folder.path().resolve("log").toFile()))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.path().resolve("log").toFile()))
                 .start();
     }
 
@@ -64,13 +64,13 @@ public final class PrivateRegistry implements AutoCloseable {
     /** From now on only that user gets in, with the same password; who has logged in is this one. */
     public void admitOnly(String user) throws IOException {
         admit(user);
-        Files.writeString(Path.of(userFolder(), "config.json"), config(user, PASSWORD));
+        Files.writeString(Path.of(userDirectory(), "config.json"), config(user, PASSWORD));
         halt();
         resume();
     }
 
     private void admit(String user) throws IOException {
-        Files.writeString(folder.path().resolve("users"), user + ":" + HASH + "\n");
+        Files.writeString(directory.path().resolve("users"), user + ":" + HASH + "\n");
     }
 
     /** Whether there can be one here. */
@@ -103,8 +103,8 @@ public final class PrivateRegistry implements AutoCloseable {
     }
 
     /** Value of {@code DOCKER_CONFIG} of the user who has logged in. */
-    public String userFolder() {
-        return folder.path().resolve("user").toString();
+    public String userDirectory() {
+        return directory.path().resolve("user").toString();
     }
 
     /** What `docker login` writes for this registry. */
@@ -127,7 +127,7 @@ public final class PrivateRegistry implements AutoCloseable {
 
     private void docker(DockerEngine engine, String... words) {
         List<String> command =
-                new ArrayList<>(List.of("docker", "--config", userFolder(), "-H", "unix://" + engine.socket()));
+                new ArrayList<>(List.of("docker", "--config", userDirectory(), "-H", "unix://" + engine.socket()));
         command.addAll(List.of(words));
         try {
             Process client = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -146,6 +146,6 @@ public final class PrivateRegistry implements AutoCloseable {
     @Override
     public void close() {
         halt();
-        folder.close();
+        directory.close();
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.it.fault;
 
-import dev.mure.it.Options;
+import dev.mure.it.CommandLineOptions;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
@@ -40,9 +40,9 @@ public final class ChaosMain {
     /** Runs it. */
     public static void main(String[] arguments) {
         try {
-            Options options = new Options(List.of(arguments), List.of("--minutes", "--seed", "--fault"), List.of());
+            CommandLineOptions options = new CommandLineOptions(List.of(arguments), List.of("--minutes", "--seed", "--fault"), List.of());
             String only = options.choice("--fault", Stream
-                    .concat(Stream.of(ANY), Stream.of(Fault.values()).map(Fault::name))
+                    .concat(Stream.of(ANY), Stream.of(ManagerFault.values()).map(ManagerFault::name))
                     .toArray(String[]::new));
             if (!holds(Duration.ofMinutes(options.number("--minutes", 10)), options.number("--seed", 1), only)) {
                 System.exit(1);
@@ -54,21 +54,21 @@ public final class ChaosMain {
     }
 
     private static boolean holds(Duration time, int seed, String only) {
-        Set<Need> there = Need.there();
+        Set<FaultRequirement> there = FaultRequirement.there();
         System.out.println("seed " + seed);
-        Stream.of(Need.values()).filter(need -> !there.contains(need))
+        Stream.of(FaultRequirement.values()).filter(need -> !there.contains(need))
                 .forEach(need -> System.out.println("left out: what needs " + need));
-        Network network = there.contains(Need.HOSTS) ? NamespaceNetwork.create() : new Network.Loopback();
-        List<Fault> faults = Stream.of(Fault.values())
+        Network network = there.contains(FaultRequirement.HOSTS) ? NamespaceNetwork.create() : new Network.Loopback();
+        List<ManagerFault> faults = Stream.of(ManagerFault.values())
                 .filter(fault -> there.containsAll(fault.needs()) && (only.equals(ANY) || only.equals(fault.name())))
                 .toList();
         Random random = new Random(seed);
-        Map<Fault, Tally> tallies = new EnumMap<>(Fault.class);
+        Map<ManagerFault, Tally> tallies = new EnumMap<>(ManagerFault.class);
         try (LocalCluster cluster = LocalCluster.start(shape(there), new AgentRuntime.Processes(), network)) {
             TestImages.addTo(cluster);
             FaultRounds rounds = new FaultRounds(cluster, network);
             for (long end = System.nanoTime() + time.toNanos(); System.nanoTime() < end;) {
-                Fault fault = faults.get(random.nextInt(faults.size()));
+                ManagerFault fault = faults.get(random.nextInt(faults.size()));
                 long begun = System.nanoTime();
                 try {
                     int checked = rounds.live(fault);
@@ -87,18 +87,18 @@ public final class ChaosMain {
         return true;
     }
 
-    private static ClusterShape shape(Set<Need> there) {
+    private static ClusterShape shape(Set<FaultRequirement> there) {
         Set<ClusterShape.Equipment> equipment = EnumSet.noneOf(ClusterShape.Equipment.class);
-        if (there.contains(Need.DISKS)) {
+        if (there.contains(FaultRequirement.DISKS)) {
             equipment.add(ClusterShape.Equipment.SMALL_DISK);
         }
-        if (there.contains(Need.CLOCKS)) {
+        if (there.contains(FaultRequirement.CLOCKS)) {
             equipment.add(ClusterShape.Equipment.CLOCK);
         }
         return ClusterShape.of(3, 3).withSnapshotEntries(SNAPSHOT_ENTRIES).with(equipment);
     }
 
-    private static void print(Map<Fault, Tally> tallies) {
+    private static void print(Map<ManagerFault, Tally> tallies) {
         System.out.println("\n| Fault | Rounds | Calls checked | Longest round |\n|---|---|---|---|");
         tallies.forEach((fault, tally) -> System.out.printf("| %s | %d | %d | %.1f s |%n", fault, tally.rounds,
                 tally.calls, tally.longest.toMillis() / 1000.0));

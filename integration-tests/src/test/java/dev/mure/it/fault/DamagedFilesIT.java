@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.FolderCopy;
+import dev.mure.it.cluster.DirectorySnapshot;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
@@ -40,14 +40,14 @@ class DamagedFilesIT {
 
     @ParameterizedTest
     @EnumSource
-    void theManagerSaysWhatIsWrongOrGoesOnWithTheWholeState(Damage damage) {
+    void theManagerSaysWhatIsWrongOrGoesOnWithTheWholeState(FileCorruption damage) {
         LocalCluster cluster = SHARED.get();
         ManagerNode manager = cluster.manager("m1");
         fill(cluster);
         List<String> services =
                 names(cluster.control().services().stream().map(view -> view.getSpec().getName()).toList());
         manager.process().kill();
-        try (FolderCopy whole = FolderCopy.of(manager.dataDir())) {
+        try (DirectorySnapshot whole = DirectorySnapshot.of(manager.dataDir())) {
             List<Path> files = whole.files();
             assertThat(files).as("files of a manager").anyMatch(file -> file.toString().contains("/sm/snapshot."))
                     .anyMatch(file -> file.toString().contains("/current/log_"));

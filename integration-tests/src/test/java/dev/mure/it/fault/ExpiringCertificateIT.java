@@ -48,7 +48,7 @@ class ExpiringCertificateIT {
     }
 
     private static Network loopback() {
-        assumeTrue(Need.CLOCKS.isThere(), Need.CLOCKS::toString);
+        assumeTrue(FaultRequirement.CLOCKS.isThere(), FaultRequirement.CLOCKS::toString);
         return new Network.Loopback();
     }
 }

@@ -54,7 +54,7 @@ final class FaultRounds {
     }
 
     /** One fault in the middle of a rollout. Returns how many calls of clients were checked. */
-    int live(Fault fault) {
+    int live(ManagerFault fault) {
         return live(fault.name().toLowerCase(Locale.ROOT).replace('_', '-'), () -> fault.strike(cluster, network));
     }
 
@@ -63,9 +63,9 @@ final class FaultRounds {
         String id = name + "-" + ROUNDS.incrementAndGet();
         ObservedService bystander = running("bystander-of-" + id);
         ObservedService service = running(id);
-        Optional<AnsweringService> answering = network instanceof Network.Loopback
+        Optional<PublishedService> answering = network instanceof Network.Loopback
                 ? Optional.empty()
-                : Optional.of(AnsweringService.start(cluster, network, "answering-in-" + id));
+                : Optional.of(PublishedService.start(cluster, network, "answering-in-" + id));
         List<Task> before = service.tasks();
         Map<String, SortedSet<Long>> untouched = bystander.processes();
         int checked;
@@ -79,11 +79,11 @@ final class FaultRounds {
         service.assertEachSlotReplacedOnce(before, 2);
         assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
         ObservedService.assertMachineMatchesState(cluster);
-        answering.ifPresent(AnsweringService::assertAnswersAsTheStateSays);
+        answering.ifPresent(PublishedService::assertAnswersAsTheStateSays);
         assertManagersAgree();
         cluster.control().remove(service.name());
         cluster.control().remove(bystander.name());
-        answering.ifPresent(AnsweringService::remove);
+        answering.ifPresent(PublishedService::remove);
         return checked;
     }
 

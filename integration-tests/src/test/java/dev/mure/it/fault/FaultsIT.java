@@ -16,7 +16,7 @@ class FaultsIT {
 
     @ParameterizedTest
     @EnumSource(names = {"LEADER_KILLED_FIVE_TIMES", "ALL_KILLED", "LEADER_STANDS_STILL_FOR_FIVE_SECONDS"})
-    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(Fault fault) {
+    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(ManagerFault fault) {
         new FaultRounds(SHARED.get(), new Network.Loopback()).live(fault);
     }
 }

@@ -22,12 +22,12 @@ class FullDisksIT {
 
     @ParameterizedTest
     @EnumSource(names = {"LEADER_DISK_FULL", "FOLLOWER_DISK_FULL"})
-    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(Fault fault) {
+    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(ManagerFault fault) {
         new FaultRounds(SHARED.get(), new Network.Loopback()).live(fault);
     }
 
     private static Network loopback() {
-        assumeTrue(Need.DISKS.isThere(), Need.DISKS::toString);
+        assumeTrue(FaultRequirement.DISKS.isThere(), FaultRequirement.DISKS::toString);
         return new Network.Loopback();
     }
 }

@@ -3,7 +3,7 @@ package dev.mure.it.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.TestFolder;
@@ -30,7 +30,7 @@ final class LostManager {
         again.process().start();
         await("the new manager is in").atMost(LocalCluster.SETTLE_LIMIT).until(
                 () -> node(cluster, again).filter(node -> !node.getId().equals(before.getId())).isPresent());
-        Commands.awaiting("the old one is removed").untilAsserted(
+        CommandWaits.awaiting("the old one is removed").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", before.getId()).succeeded())
                         .isEqualTo(before.getId() + "\n"));
         return again;
@@ -47,7 +47,7 @@ final class LostManager {
     /** A byte of its log changes while it does not run. */
     static void damageAndReplace(LocalCluster cluster, ManagerNode lost) {
         lost.process().kill();
-        Damage.FLIPPED.to(newestLog(lost));
+        FileCorruption.FLIPPED.to(newestLog(lost));
         lost.process().start();
         assertThat(lost.process().awaitExit()).as("exit code of a manager with a damaged log").isNotZero();
         assertThat(lost.process().log()).contains("mure manager: the log in " + lost.dataDir() + "/raft is damaged");

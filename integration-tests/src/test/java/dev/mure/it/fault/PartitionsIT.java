@@ -28,7 +28,7 @@ class PartitionsIT {
     @EnumSource(
             names = {"LEADER_CUT_OFF", "LEADER_CUT_OFF_FROM_ONE", "LEADER_UNHEARD", "NODES_SEPARATED", "PACKETS_LOST",
                 "PACKETS_DELAYED"})
-    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(Fault fault) {
+    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(ManagerFault fault) {
         fault.needs().forEach(need -> assumeTrue(need.isThere(), need::toString));
         new FaultRounds(SHARED.get(), Objects.requireNonNull(network)).live(fault);
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.client.MureClient;
 import dev.mure.it.Specs;
 import dev.mure.it.history.Linearizability;
-import dev.mure.it.history.Operation;
+import dev.mure.it.history.RegisterOperation;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Label;
@@ -37,7 +37,7 @@ final class RegisterClients implements AutoCloseable {
     private static final String LABEL = "value";
     private static final long INITIAL = 0;
 
-    private final Map<String, Queue<Operation>> histories = new ConcurrentHashMap<>();
+    private final Map<String, Queue<RegisterOperation>> histories = new ConcurrentHashMap<>();
     private final AtomicLong values = new AtomicLong(INITIAL);
     private final List<Thread> clients = new ArrayList<>();
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
@@ -88,7 +88,7 @@ final class RegisterClients implements AutoCloseable {
             new Swap(client, register, invoked).run(control);
         } else {
             long seen = value(control.service(register).getSpec());
-            record(register, client, new Operation.Read(seen), invoked, System.nanoTime());
+            record(register, client, new RegisterOperation.Read(seen), invoked, System.nanoTime());
         }
     }
 
@@ -111,7 +111,7 @@ final class RegisterClients implements AutoCloseable {
         public ServiceSpec apply(ServiceSpec current) {
             seen = value(current);
             long now = System.nanoTime();
-            record(register, client, new Operation.Read(seen), begun, now);
+            record(register, client, new RegisterOperation.Read(seen), begun, now);
             decided = Optional.of(now);
             return holding(current, next);
         }
@@ -119,24 +119,24 @@ final class RegisterClients implements AutoCloseable {
         void run(MureClient control) {
             try {
                 control.update(register, this);
-                ended(new Operation.Swap(seen, next, true), System.nanoTime());
+                ended(new RegisterOperation.Swap(seen, next, true), System.nanoTime());
             } catch (StatusRuntimeException e) {
                 switch (e.getStatus().getCode()) {
-                    case ABORTED -> ended(new Operation.Refused(seen), System.nanoTime());
+                    case ABORTED -> ended(new RegisterOperation.Refused(seen), System.nanoTime());
                     // No manager answered in time.
-                    case UNAVAILABLE, UNKNOWN -> ended(new Operation.Swap(seen, next, false), Long.MAX_VALUE);
+                    case UNAVAILABLE, UNKNOWN -> ended(new RegisterOperation.Swap(seen, next, false), Long.MAX_VALUE);
                     default -> throw e;
                 }
             }
         }
 
-        private void ended(Operation.Call call, long returned) {
+        private void ended(RegisterOperation.Call call, long returned) {
             decided.ifPresent(invoked -> record(register, client, call, invoked, returned));
         }
     }
 
-    private void record(String register, int client, Operation.Call call, long invoked, long returned) {
-        Optional.ofNullable(histories.get(register)).orElseThrow().add(new Operation(client, call, invoked, returned));
+    private void record(String register, int client, RegisterOperation.Call call, long invoked, long returned) {
+        Optional.ofNullable(histories.get(register)).orElseThrow().add(new RegisterOperation(client, call, invoked, returned));
     }
 
     /** Ends the clients; what they saw must be what one register each would have shown. Returns how many operations that were. */

@@ -75,8 +75,8 @@ final class SnapshotInstall {
         }
     }
 
-    private static boolean isUsed(Path folder) {
-        try (Stream<Path> entries = Files.list(folder)) {
+    private static boolean isUsed(Path directory) {
+        try (Stream<Path> entries = Files.list(directory)) {
             return entries.findAny().isPresent();
         } catch (IOException e) {
             return false;

@@ -70,7 +70,7 @@ class WrongTimeIT {
     }
 
     private static Network loopback() {
-        assumeTrue(Need.CLOCKS.isThere(), Need.CLOCKS::toString);
+        assumeTrue(FaultRequirement.CLOCKS.isThere(), FaultRequirement.CLOCKS::toString);
         return new Network.Loopback();
     }
 }

@@ -1,16 +1,16 @@
 package dev.mure.it.fleet;
 
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Health;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.Readings;
+import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.SpecSupport;
 import dev.mure.agent.runtime.TaskAccess;
@@ -45,8 +45,8 @@ final class IdleRuntime implements ContainerRuntime {
             image = request.task().getContainer().getImage();
         }
 
-        HeldContainer held() {
-            return new HeldContainer(ref, state);
+        ExistingContainer held() {
+            return new ExistingContainer(ref, state);
         }
 
         void stop() {
@@ -79,22 +79,22 @@ final class IdleRuntime implements ContainerRuntime {
     }
 
     @Override
-    public List<HeldContainer> inventory(NodeScope scope) {
+    public List<ExistingContainer> inventory(NodeScope scope) {
         return containers.values().stream().map(Container::held).toList();
     }
 
     @Override
-    public Optional<HeldContainer> find(NodeScope scope, String taskId) {
+    public Optional<ExistingContainer> find(NodeScope scope, String taskId) {
         return of(taskId).map(Container::held);
     }
 
     @Override
-    public HeldContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble) {
+    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble) {
         return containers.computeIfAbsent(request.taskId(), _ -> new Container(request)).held();
     }
 
     @Override
-    public HeldContainer start(ContainerRef ref, List<TaskFile> files, Attachments attachments) {
+    public ExistingContainer start(ContainerRef ref, List<TaskFile> files, NetworkAttachments attachments) {
         Container container = of(ref.taskId()).orElseThrow();
         container.state = RUNNING;
         started.increment();
@@ -121,9 +121,9 @@ final class IdleRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Readings measure(List<ContainerRef> running, Duration limit) {
-        Readings.Reading nothing = new Readings.Reading(0, Duration.ZERO, Duration.ofNanos(System.nanoTime()));
-        return new Readings(running.stream().collect(Collectors.toMap(ref -> ref, _ -> nothing)), "");
+    public UsageSample measure(List<ContainerRef> running, Duration limit) {
+        UsageSample.Reading nothing = new UsageSample.Reading(0, Duration.ZERO, Duration.ofNanos(System.nanoTime()));
+        return new UsageSample(running.stream().collect(Collectors.toMap(ref -> ref, _ -> nothing)), "");
     }
 
     // --- What such a machine does not have
@@ -155,7 +155,7 @@ final class IdleRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Optional<Health> awaitHealth(ContainerRef container, Health seen) {
+    public Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen) {
         return Optional.empty();
     }
 

@@ -1,27 +1,27 @@
 package dev.mure.it.fleet;
 
 import dev.mure.agent.images.ImageCleanup;
-import dev.mure.agent.routes.RouteBook;
+import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.session.NodeAnswers;
+import dev.mure.agent.session.QueryHandler;
 import dev.mure.agent.session.SessionClient;
 import dev.mure.agent.session.SessionSettings;
 import dev.mure.agent.session.StatusOutbox;
 import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.streams.TaskStreams;
-import dev.mure.agent.task.HeldTasks;
+import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.features.FeatureLevel;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.EnrolmentRefusedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinRequest;
-import dev.mure.trust.grpc.Joined;
+import dev.mure.trust.grpc.JoinResult;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.NodeDescription;
@@ -54,11 +54,11 @@ final class SimulatedNode implements AutoCloseable {
     private volatile boolean dead;
 
     /** Joins, and serves until it is closed. */
-    SimulatedNode(String name, Path folder, JoinToken token, List<String> managers) {
+    SimulatedNode(String name, Path directory, JoinToken token, List<String> managers) {
         this.name = name;
         thread = Thread.ofVirtual().name(name).start(() -> {
             try {
-                run(DataFolder.open(folder), token, managers);
+                run(DataDirectory.open(directory), token, managers);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (IOException | EnrolmentRefusedException | WrongClusterException e) {
@@ -67,11 +67,11 @@ final class SimulatedNode implements AutoCloseable {
         });
     }
 
-    private void run(DataFolder folder, JoinToken token, List<String> managers)
+    private void run(DataDirectory directory, JoinToken token, List<String> managers)
             throws IOException, EnrolmentRefusedException, WrongClusterException, InterruptedException {
         Random random = new Random();
-        String id = folder.nodeId(random);
-        Joined joined = new JoinRequest(folder, id, name, Optional.of(NodeRole.WORKER), token, managers)
+        String id = directory.nodeId(random);
+        JoinResult joined = new JoinRequest(directory, id, name, Optional.of(NodeRole.WORKER), token, managers)
                 .join(JOIN_LIMIT);
         String clusterId = joined.credentials().identity().clusterId();
         SslContext tls = GrpcTls.client(new NodeTls(joined.credentials()));
@@ -79,14 +79,14 @@ final class SimulatedNode implements AutoCloseable {
         SessionSettings settings = SessionSettings.defaults();
         StatusOutbox outbox = new StatusOutbox(settings.linger());
         NodeDescription description = description();
-        try (ClusterFile cluster = ClusterFile.open(folder.resolve("agent"));
-                HeldTasks tasks =
-                        new HeldTasks(id, runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
+        try (ClusterFile cluster = ClusterFile.open(directory.resolve("agent"));
+                TaskRegistry tasks =
+                        new TaskRegistry(id, runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
                 TaskStreams streams = new TaskStreams(runtime, () -> new NodeScope(clusterId, id), dial);
                 ImageCleanup images = new ImageCleanup(0, runtime.images(), () -> 0)) {
             cluster.update(record -> record.joined(clusterId).served(joined.clusterEpoch(), joined.index()));
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
-                    new NodeAnswers(runtime, streams, tasks), images, new RouteBook(), dial, settings, random, _ -> {},
+                    new QueryHandler(runtime, streams, tasks), images, new RouteAssembler(), dial, settings, random, _ -> {},
                     () -> "", Optional::empty).run();
         }
     }

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * What a swarm of Docker answered to its client, as it was recorded, and where Mure is known to answer otherwise. Its managers h1 to h3 are m1 to
  * m3 here, its workers h4 and h5 are w4 and w5.
  */
-public record SwarmTranscript(List<Exchange> exchanges, List<Difference> differences) {
+public record SwarmTranscript(List<RecordedCommand> exchanges, List<Difference> differences) {
 
     private static final Pattern EXCHANGE = Pattern.compile("(?ms)^\\$ (.*?)\n(.*?)^\\[exit (\\d+)]");
 
@@ -22,7 +22,7 @@ public record SwarmTranscript(List<Exchange> exchanges, List<Difference> differe
                     .map(line -> line.equals("...") ? "(?:.*\n)*?" : Pattern.quote(line + "\n"))
                     .collect(Collectors.joining("", "(?m)^", ""));
             return new Difference(marked(paragraph, "> ").toList(), marked(paragraph, "$ ").toList(),
-                    Pattern.compile(recorded), Exchange.text(marked(paragraph, "+ ")));
+                    Pattern.compile(recorded), RecordedCommand.text(marked(paragraph, "+ ")));
         }
 
         private static Stream<String> marked(String paragraph, String mark) {
@@ -36,13 +36,13 @@ public record SwarmTranscript(List<Exchange> exchanges, List<Difference> differe
                 .replaceAll("\\bh([45])\\b", "w$1");
         return new SwarmTranscript(
                 EXCHANGE.matcher(recorded).results()
-                        .map(found -> new Exchange(found.group(1), found.group(2), Integer.parseInt(found.group(3))))
+                        .map(found -> new RecordedCommand(found.group(1), found.group(2), Integer.parseInt(found.group(3))))
                         .toList(),
                 Stream.of(GoldenText.read("swarm/differences.txt").split("\n\n")).map(Difference::parse).toList());
     }
 
-    /** What Mure has to answer where Docker answered so, {@linkplain Exchange#masked masked}. */
-    public String expected(Exchange recorded) {
+    /** What Mure has to answer where Docker answered so, {@linkplain RecordedCommand#masked masked}. */
+    public String expected(RecordedCommand recorded) {
         String text = recorded.masked();
         for (Difference difference : differences) {
             if (difference.commands.contains(recorded.command())) {

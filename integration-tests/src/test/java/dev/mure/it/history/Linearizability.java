@@ -21,12 +21,12 @@ public final class Linearizability {
     /** A point of the search: what was put in order so far, and what the register holds then. */
     private record Point(BitSet done, long value) {}
 
-    private final List<Operation> operations;
+    private final List<RegisterOperation> operations;
     private final Set<Point> seen = new HashSet<>();
     private Point furthest;
 
-    private Linearizability(List<Operation> operations, long initial) {
-        this.operations = operations.stream().sorted(Comparator.comparingLong(Operation::invoked)).toList();
+    private Linearizability(List<RegisterOperation> operations, long initial) {
+        this.operations = operations.stream().sorted(Comparator.comparingLong(RegisterOperation::invoked)).toList();
         this.furthest = new Point(new BitSet(), initial);
     }
 
@@ -37,7 +37,7 @@ public final class Linearizability {
      *            what the register holds before all operations
      * @return what can't be put in order; empty if the history is linearizable
      */
-    public static Optional<String> violation(List<Operation> operations, long initial) {
+    public static Optional<String> violation(List<RegisterOperation> operations, long initial) {
         return new Linearizability(operations, initial).search();
     }
 
@@ -56,7 +56,7 @@ public final class Linearizability {
             }
             for (int index : next.reversed()) {
                 long value = operations.get(index).call().after(point.value);
-                if (value != Operation.IMPOSSIBLE) {
+                if (value != RegisterOperation.IMPOSSIBLE) {
                     BitSet done = (BitSet) point.done.clone();
                     done.set(index);
                     Point following = new Point(done, value);
@@ -74,7 +74,7 @@ public final class Linearizability {
         List<Integer> candidates = new ArrayList<>();
         long firstAnswer = Long.MAX_VALUE;
         for (int index = done.nextClearBit(0); index < operations.size(); index = done.nextClearBit(index + 1)) {
-            Operation operation = operations.get(index);
+            RegisterOperation operation = operations.get(index);
             if (operation.invoked() > firstAnswer) {
                 break;
             }

@@ -68,20 +68,20 @@ class LinearizabilityTest {
     void oneForgedReadIsFoundInALongHistory() {
         for (int seed = 0; seed < 100; seed++) {
             Random random = new Random(seed);
-            List<Operation> history = working(random, 400);
+            List<RegisterOperation> history = working(random, 400);
             int forged = 200 + random.nextInt(100);
-            while (!(history.get(forged).call() instanceof Operation.Read)) {
+            while (!(history.get(forged).call() instanceof RegisterOperation.Read)) {
                 forged++;
             }
-            Operation read = history.get(forged);
+            RegisterOperation read = history.get(forged);
             history.set(forged,
-                    new Operation(read.client(), new Operation.Read(1_000_000), read.invoked(), read.returned()));
+                    new RegisterOperation(read.client(), new RegisterOperation.Read(1_000_000), read.invoked(), read.returned()));
             assertThat(Linearizability.violation(history, 0)).as("seed %s", seed).isPresent();
         }
     }
 
-    private static List<Operation> working(Random random, int count) {
-        List<Operation> history = new ArrayList<>();
+    private static List<RegisterOperation> working(Random random, int count) {
+        List<RegisterOperation> history = new ArrayList<>();
         long[] freeFrom = new long[6];
         long value = 0;
         for (int i = 1; i <= count; i++) {
@@ -93,18 +93,18 @@ class LinearizabilityTest {
             long invoked = Math.max(freeFrom[client], moment - random.nextInt(300));
             long returned = moment + random.nextInt(300);
             freeFrom[client] = returned + 1;
-            Operation.Call call = switch (random.nextInt(5)) {
-                case 0 -> new Operation.Swap(value, i, true);
-                case 1 -> new Operation.Refused(-i);
-                case 2 -> new Operation.Swap(value, i, false);
-                default -> new Operation.Read(value);
+            RegisterOperation.Call call = switch (random.nextInt(5)) {
+                case 0 -> new RegisterOperation.Swap(value, i, true);
+                case 1 -> new RegisterOperation.Refused(-i);
+                case 2 -> new RegisterOperation.Swap(value, i, false);
+                default -> new RegisterOperation.Read(value);
             };
             if (!call.certain()) {
                 returned = Long.MAX_VALUE;
             }
-            boolean takesEffect = call instanceof Operation.Swap && (call.certain() || random.nextBoolean());
+            boolean takesEffect = call instanceof RegisterOperation.Swap && (call.certain() || random.nextBoolean());
             value = takesEffect ? i : value;
-            history.add(new Operation(client, call, invoked, returned));
+            history.add(new RegisterOperation(client, call, invoked, returned));
         }
         return history;
     }
@@ -120,27 +120,27 @@ class LinearizabilityTest {
         return free.isEmpty() ? -1 : free.getFirst();
     }
 
-    private static Operation read(long seen, long invoked, long returned) {
-        return new Operation(0, new Operation.Read(seen), invoked, returned);
+    private static RegisterOperation read(long seen, long invoked, long returned) {
+        return new RegisterOperation(0, new RegisterOperation.Read(seen), invoked, returned);
     }
 
-    private static Operation swap(long expected, long next, long invoked, long returned) {
-        return new Operation(0, new Operation.Swap(expected, next, true), invoked, returned);
+    private static RegisterOperation swap(long expected, long next, long invoked, long returned) {
+        return new RegisterOperation(0, new RegisterOperation.Swap(expected, next, true), invoked, returned);
     }
 
-    private static Operation refused(long expected, long invoked, long returned) {
-        return new Operation(0, new Operation.Refused(expected), invoked, returned);
+    private static RegisterOperation refused(long expected, long invoked, long returned) {
+        return new RegisterOperation(0, new RegisterOperation.Refused(expected), invoked, returned);
     }
 
-    private static Operation unanswered(long expected, long next, long invoked) {
-        return new Operation(0, new Operation.Swap(expected, next, false), invoked, Long.MAX_VALUE);
+    private static RegisterOperation unanswered(long expected, long next, long invoked) {
+        return new RegisterOperation(0, new RegisterOperation.Swap(expected, next, false), invoked, Long.MAX_VALUE);
     }
 
-    private static void assertHolds(Operation... operations) {
+    private static void assertHolds(RegisterOperation... operations) {
         assertThat(Linearizability.violation(Arrays.asList(operations), 0)).isEmpty();
     }
 
-    private static void assertFails(Operation... operations) {
+    private static void assertFails(RegisterOperation... operations) {
         assertThat(Linearizability.violation(Arrays.asList(operations), 0)).isPresent();
     }
 }

@@ -17,11 +17,11 @@ class TypedInALabIT {
     @Test
     void theTutorialWorksAsTypedAndLeavesNothing() throws IOException {
         // The one thing that is not as it stands: other tests share this machine's ports.
-        Page tutorial = new Page(Page.of("tutorial.md").text().replace("8080", Integer.toString(FreePorts.next())));
+        ManualPage tutorial = new ManualPage(ManualPage.of("tutorial.md").text().replace("8080", Integer.toString(FreePorts.next())));
         try (TestFolder home = TestFolder.create()) {
             MureCli reader = MureCli.withoutCluster(home).with("MURE_LAB", "it-" + UUID.randomUUID());
             try {
-                Terminal.type(reader, tutorial.without("With Docker").steps());
+                ManualShell.type(reader, tutorial.without("With Docker").steps());
 
                 assertThat(reader.run("lab", "status").exitCode()).as("there is no such lab").isEqualTo(3);
             } finally {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.docker.DockerEngine;
-import dev.mure.it.docker.MachineImages;
+import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
@@ -40,24 +40,24 @@ class TypedWithDockerIT {
     private static AgentRuntime engine() {
         assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
         AgentRuntime runtime = HOSTS.runtime(DockerEngine.Trait.DEFAULT_BRIDGE);
-        MachineImages.makeThoseOfTheManual(HOSTS.engine(NODE).api());
+        HostImages.makeThoseOfTheManual(HOSTS.engine(NODE).api());
         HOSTS.shareMounts(NODE);
         return runtime;
     }
 
     @Test
     void theTutorialWorksAsTyped() throws IOException {
-        typeAndFindNothingLeft(Page.of("tutorial.md").without("lab").steps());
+        typeAndFindNothingLeft(ManualPage.of("tutorial.md").without("lab").steps());
     }
 
     @Test
     void theRecipesWorkInTheirOrder() throws IOException {
-        typeAndFindNothingLeft(Stream.of(Page.of("tutorial.md").only("With Docker"), Page.of("recipes.md"))
+        typeAndFindNothingLeft(Stream.of(ManualPage.of("tutorial.md").only("With Docker"), ManualPage.of("recipes.md"))
                 .flatMap(page -> page.steps().stream()).toList());
     }
 
-    private void typeAndFindNothingLeft(List<Step> steps) throws IOException {
-        Terminal.type(reader, steps);
+    private void typeAndFindNothingLeft(List<ManualStep> steps) throws IOException {
+        ManualShell.type(reader, steps);
 
         await("nothing is left").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
                 reader.type("for kind in service secret network volume; do mure $kind ls -q || exit; done").succeeded())

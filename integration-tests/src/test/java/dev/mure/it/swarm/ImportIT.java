@@ -5,7 +5,7 @@ import static dev.mure.it.swarm.RealSwarm.WORKER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
@@ -69,7 +69,7 @@ class ImportIT {
     private final MureCli mure = cluster.cli();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void aStackMovesWithItsDataAndPortsAndComesBack() throws IOException {
@@ -82,7 +82,7 @@ class ImportIT {
         assertThat(refused.exitCode()).as("%s", refused).isEqualTo(1);
         assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
         assertThat(refused.err().lines()).hasSize(2).endsWith("mure: nothing was changed");
-        mure.type(refused.err().replaceAll("(?s).*(mure secret create .*) FILE.*", "$1 ") + folder.resolve("more.conf"))
+        mure.type(refused.err().replaceAll("(?s).*(mure secret create .*) FILE.*", "$1 ") + directory.resolve("more.conf"))
                 .succeeded();
         assertThat(move("--plan", "shop").succeeded()).containsPattern("shop_db +2 +a1, a2 +7001 +data-")
                 .endsWith("Nothing is in the way.\n");
@@ -114,9 +114,9 @@ class ImportIT {
     }
 
     private void deployShop() throws IOException {
-        Files.writeString(folder.resolve("redis.conf"), "dir /data\nappendonly yes\ninclude /run/secrets/more\n");
-        Files.writeString(folder.resolve("more.conf"), "protected-mode no\n");
-        Path file = Files.writeString(folder.resolve("shop.yml"), SHOP.replace("WORKER", SWARM.nodeId(WORKER)));
+        Files.writeString(directory.resolve("redis.conf"), "dir /data\nappendonly yes\ninclude /run/secrets/more\n");
+        Files.writeString(directory.resolve("more.conf"), "protected-mode no\n");
+        Path file = Files.writeString(directory.resolve("shop.yml"), SHOP.replace("WORKER", SWARM.nodeId(WORKER)));
         SWARM.docker("node update --label-add zone=east " + SWARM.nodeId(WORKER));
         SWARM.docker("stack deploy --resolve-image never -c " + file + " shop");
         SWARM.docker("service create -d --no-resolve-image --name migrate --mode replicated-job --network shop_default"
@@ -169,7 +169,7 @@ class ImportIT {
     }
 
     private static void awaitIn(RunningCli command, BooleanSupplier reached) {
-        Commands.awaiting("the import gets that far").atMost(LIMIT).pollInterval(Duration.ofMillis(200))
+        CommandWaits.awaiting("the import gets that far").atMost(LIMIT).pollInterval(Duration.ofMillis(200))
                 .until(() -> !command.isAlive() || reached.getAsBoolean());
     }
 
@@ -187,7 +187,7 @@ class ImportIT {
     }
 
     private static void awaitAnswer(String node, int port, String question, String answer) {
-        Commands.awaiting(question)
+        CommandWaits.awaiting(question)
                 .untilAsserted(() -> assertThat(SWARM.redis(node, port, question)).isEqualTo(answer));
     }
 }

@@ -2,7 +2,7 @@ package dev.mure.it.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.Commands;
+import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.AgentRuntime;
@@ -68,7 +68,7 @@ public final class RealSwarm {
 
     /** Until its services are so, as {@code web=2/2}. */
     public void awaitServices(String... replicas) {
-        Commands.awaiting("the services of the swarm").atMost(Duration.ofMinutes(2))
+        CommandWaits.awaiting("the services of the swarm").atMost(Duration.ofMinutes(2))
                 .untilAsserted(() -> assertThat(services()).contains(replicas));
     }
 

@@ -61,7 +61,7 @@ class NetworksIT {
     /** Asked by its virtual IP from a node where it may have no task. */
     private void assertNoRequestIsLost(String virtualIp) {
         mure.run("service", "scale", "db=2").succeeded();
-        try (Visits visits = Visits.toRedis(HOSTS.network().host("a1"), List.of(virtualIp + ":6379"))) {
+        try (RequestLoad visits = RequestLoad.toRedis(HOSTS.network().host("a1"), List.of(virtualIp + ":6379"))) {
             mure.run("service", "update", "--image", "redis:3.0.7", "db").succeeded();
             RunningCli update = mure.start("service", "update", "--update-order", "start-first", "--image",
                     "redis:3.0.6", "db");
@@ -72,7 +72,7 @@ class NetworksIT {
             cluster.agent("a1").kill();
             cluster.agent("a1").start();
             mure.run("service", "scale", "db=1").succeeded();
-            Visits.Count count = visits.end();
+            RequestLoad.Count count = visits.end();
             assertThat(count.losses()).isEmpty();
             assertThat(count.sent()).isGreaterThan(100);
         }
@@ -80,11 +80,11 @@ class NetworksIT {
 
     @Test
     void publishedPortsAnswerWhateverBecomesOfAgents() {
-        ServiceLife service = new ServiceLife(cluster, ServiceLife.Program.CONTAINER);
+        ServiceLifecycle service = new ServiceLifecycle(cluster, ServiceLifecycle.Program.CONTAINER);
         service.begin();
-        try (Visits visits = Visits.toRedis(HOSTS.network(), 8080, List.of("a1", "a2", "a3"), 2)) {
+        try (RequestLoad visits = RequestLoad.toRedis(HOSTS.network(), 8080, List.of("a1", "a2", "a3"), 2)) {
             service.startAgentsAnew();
-            Visits.Count count = visits.end();
+            RequestLoad.Count count = visits.end();
             assertThat(count.losses()).isEmpty();
             assertThat(count.sent()).isGreaterThan(10);
         }
@@ -101,7 +101,7 @@ class NetworksIT {
         MureProcess service = cluster.asService(agent);
         service.start();
         awaitPong(service);
-        try (VisitorConnection connection = VisitorConnection.toRedis(HOSTS.network(), service.name(), 8080)) {
+        try (KeepAliveClient connection = KeepAliveClient.toRedis(HOSTS.network(), service.name(), 8080)) {
             String id = connection.ask("CLIENT ID");
             assertThat(id).containsOnlyDigits();
             service.terminate();

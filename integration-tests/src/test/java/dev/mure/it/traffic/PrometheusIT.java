@@ -9,7 +9,7 @@ import com.google.gson.JsonParser;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.ThirdParty;
 import dev.mure.it.docker.DockerEngine;
-import dev.mure.it.docker.MachineImages;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -47,7 +47,7 @@ class PrometheusIT {
 
     private static AgentRuntime engines() {
         AgentRuntime engines = HOSTS.runtime(DockerEngine.Trait.DEFAULT_BRIDGE);
-        MachineImages.makeBusybox(HOSTS.engine("m1").api());
+        HostImages.makeBusybox(HOSTS.engine("m1").api());
         return engines;
     }
 

@@ -37,7 +37,7 @@ class PublishedPortsIT {
 
     @Test
     void noRequestIsLostWhateverIsChanged() {
-        ServiceLife service = new ServiceLife(SHARED.get(), ServiceLife.Program.PROCESS);
+        ServiceLifecycle service = new ServiceLifecycle(SHARED.get(), ServiceLifecycle.Program.PROCESS);
         service.begin();
         noneIsLost(8080, service::goOn);
     }
@@ -51,9 +51,9 @@ class PublishedPortsIT {
     }
 
     private static void noneIsLost(int port, Runnable changes) {
-        try (Visits visits = Visits.toPort(port, Objects.requireNonNull(network), List.of("a1", "a2", "a3"), 2)) {
+        try (RequestLoad visits = RequestLoad.toPort(port, Objects.requireNonNull(network), List.of("a1", "a2", "a3"), 2)) {
             changes.run();
-            Visits.Count count = visits.end();
+            RequestLoad.Count count = visits.end();
             assertThat(count.losses()).isEmpty();
             assertThat(count.sent()).isGreaterThan(100);
         }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.docker.MachineImages;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterShape;
@@ -46,26 +46,26 @@ class ShopIT {
     private static AgentRuntime engines() {
         AgentRuntime engines = HOSTS.runtime();
         for (String node : NODES) {
-            MachineImages.makeBusybox(HOSTS.engine(node).api());
+            HostImages.makeBusybox(HOSTS.engine(node).api());
             HOSTS.shareMounts(node);
         }
         return engines;
     }
 
     @Test
-    void isDeployedChangedBrokenTakenBackAndExportedWithoutALostRequest(@TempDir Path folder) throws IOException {
+    void isDeployedChangedBrokenTakenBackAndExportedWithoutALostRequest(@TempDir Path directory) throws IOException {
         assertThat(deploy(mure).await(DEPLOYMENT_LIMIT).succeeded()).endsWith("Stack shop is deployed\n");
         assertOpenAsWritten();
         String untouched = tasks("shop_db") + tasks("shop_proxy");
 
-        try (Visits visits = Visits.toPort(8080, HOSTS.network(), NODES, 1)) {
+        try (RequestLoad visits = RequestLoad.toPort(8080, HOSTS.network(), NODES, 1)) {
             change();
             breakInTheMiddle();
             withoutItsLeader(mure.start("stack", "rollback", "shop"), "going back").succeeded();
             assertThat(page("a2", 8080)).as("what jobs did stays").isEqualTo("release 1, open, migrations:3");
-            deployItsExport(folder.resolve("exported.yml"));
+            deployItsExport(directory.resolve("exported.yml"));
 
-            Visits.Count count = visits.end();
+            RequestLoad.Count count = visits.end();
             assertThat(count.losses()).isEmpty();
             assertThat(count.sent()).isGreaterThan(100);
         }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.ThirdParty;
-import dev.mure.it.docker.MachineImages;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
@@ -38,7 +38,7 @@ class TraefikIT {
 
     private static AgentRuntime engines() {
         AgentRuntime engines = HOSTS.runtime();
-        NODES.forEach(node -> MachineImages.makeBusybox(HOSTS.engine(node).api()));
+        NODES.forEach(node -> HostImages.makeBusybox(HOSTS.engine(node).api()));
         return engines;
     }
 
@@ -52,11 +52,11 @@ class TraefikIT {
                 .run("stack", "deploy", "--plan", "-c", FILE, "site").succeeded())
                 .contains("shutdown delay: old tasks keep serving for 20s");
 
-        try (Visits visits = Visits.toPort(8080, HOSTS.network(), List.of("m1"), 2)) {
+        try (RequestLoad visits = RequestLoad.toPort(8080, HOSTS.network(), List.of("m1"), 2)) {
             update(2, "start-first");
             update(3, "stop-first");
 
-            Visits.Count count = visits.end();
+            RequestLoad.Count count = visits.end();
             assertThat(count.losses()).isEmpty();
             assertThat(count.sent()).isGreaterThan(500);
         }

@@ -59,7 +59,7 @@ public final class DisruptionBudget {
     public OptionalLong growsAtMillis() {
         return service.hasMaxUnavailable()
                 ? OptionalLong.empty()
-                : slots.stream().filter(this::counts).mapToLong(this::patienceEndsMillis).min();
+                : slots.stream().filter(this::counts).mapToLong(this::timeoutEndsMillis).min();
     }
 
     /** Time that a new task has to be prepared, and again to start. */
@@ -84,7 +84,7 @@ public final class DisruptionBudget {
     }
 
     private boolean counts(Slot slot) {
-        boolean runs = slot.tasks().stream().anyMatch(task -> TaskFate.holds(state, task) && TaskStates.running(task));
+        boolean runs = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holds(state, task) && TaskStates.running(task));
         return !runs && !slot.wanted().isEmpty() && (service.hasMaxUnavailable() || mayComeBack(slot));
     }
 
@@ -99,24 +99,24 @@ public final class DisruptionBudget {
                 .isPresent();
         boolean crashes = wanted.stream().anyMatch(task -> task.getRestart().getInARow() >= CRASH_LOOP);
         boolean begun = progress.filter(known -> known.getStartedClockMillis() > 0).isPresent();
-        boolean placed = wanted.stream().anyMatch(task -> !waitsForAPlace(task) && !TaskFate.lost(state, task));
-        return !givenUp && !crashes && (begun || placed) && nowMillis < patienceEndsMillis(slot);
+        boolean placed = wanted.stream().anyMatch(task -> !waitsForAPlace(task) && !EffectiveTaskState.lost(state, task));
+        return !givenUp && !crashes && (begun || placed) && nowMillis < timeoutEndsMillis(slot);
     }
 
     /** Looked at and found no place, or is not to be looked at yet. One that was only just made may get one the next moment. */
     private boolean waitsForAPlace(Task task) {
-        return TaskFate.unassigned(task) && (!task.getStatus().getError().isEmpty()
-                || RestartPause.endMillis(state, task) > nowMillis);
+        return EffectiveTaskState.unassigned(task) && (!task.getStatus().getError().isEmpty()
+                || RestartDelay.endMillis(state, task) > nowMillis);
     }
 
     /** Counts from the last time that something was seen of the slot, or from the end of a shutdown delay. */
-    private long patienceEndsMillis(Slot slot) {
+    private long timeoutEndsMillis(Slot slot) {
         return startDeadlineMillis(policy) + slot.tasks().stream().mapToLong(this::lastActiveMillis).max().orElse(0);
     }
 
     private long lastActiveMillis(Task task) {
         long seen = task.getStatus().getClockMillis();
-        long delay = task.hasLeaving() && TaskFate.runs(state, task) ? ShutdownDelay.millis(service) : 0;
+        long delay = task.hasLeaving() && EffectiveTaskState.runs(state, task) ? ShutdownDelay.millis(service) : 0;
         return delay == 0 ? seen : Math.max(seen, task.getLeaving().getClockMillis() + delay);
     }
 }

@@ -26,19 +26,19 @@ public final class Eviction {
         }
         if (isStartedJob(state, task)) {
             // It would never finish under that agent. But the previous agent may have started it, so moving it may be a repeat.
-            return AgentAbility.lacking(state, task)
-                    && TaskFate.restartPolicy(state, task).getCondition() != RestartPolicy.Condition.NONE;
+            return AgentCompatibility.lacking(state, task)
+                    && EffectiveTaskState.restartPolicy(state, task).getCondition() != RestartPolicy.Condition.NONE;
         }
         return state.node(task.getNodeId())
                 .filter(node -> node.getAvailability() == Node.Availability.DRAIN
                         || !(meets(state, task, node) || leftInPlace(state, task))
-                        || AgentAbility.lacking(state, task))
+                        || AgentCompatibility.lacking(state, task))
                 .isPresent();
     }
 
     /** Whether the task belongs to a job and was told to run on a node. Its agent may have started it without having reported that yet. */
     public static boolean isStartedJob(ClusterState state, Task task) {
-        return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !TaskFate.unassigned(task)
+        return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !EffectiveTaskState.unassigned(task)
                 && state.service(task.getServiceId()).filter(Service::hasJob).isPresent();
     }
 

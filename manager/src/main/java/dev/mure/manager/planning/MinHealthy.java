@@ -38,8 +38,8 @@ public final class MinHealthy {
     private static boolean runsBesideAnother(ClusterState state, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .anyMatch(other -> !other.getId().equals(task.getId()) && TaskFate.serves(state, other)
-                        && TaskFate.runs(state, other));
+                .anyMatch(other -> !other.getId().equals(task.getId()) && EffectiveTaskState.serves(state, other)
+                        && EffectiveTaskState.runs(state, other));
     }
 
     /** By a check of the service's own; whether the image has one is not known here. */

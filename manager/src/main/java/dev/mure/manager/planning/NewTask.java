@@ -35,7 +35,7 @@ public final class NewTask {
      * @param fenced whether a task of a removed service may still use its data; then it is held back too
      */
     public static Task.Builder first(IdSource ids, SlotId slot, Service service, boolean fenced) {
-        return fenced || Arrivals.isHeld(service)
+        return fenced || ImportPhases.isHeld(service)
                 ? heldBack(ids, slot, service.getRevision(), Optional.empty())
                 : running(ids, slot, service.getRevision());
     }

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning;
 
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -68,7 +68,7 @@ public final class PlanningRound {
                 }
                 if (!plan.mutations().isEmpty()) {
                     mutations.addAll(plan.mutations());
-                    Applied applied = Applier.applyAhead(current, transaction(current, plan.mutations(), nowMillis));
+                    ApplyResult applied = Applier.applyAhead(current, transaction(current, plan.mutations(), nowMillis));
                     Changes news = Changes.between(current, applied.delta(), applied.state());
                     current = applied.state();
                     addToEach(unseen, news);

@@ -106,7 +106,7 @@ public record Slot(SlotId id, List<Task> tasks) {
 
     /** Whether every task that is no longer wanted is over, as far as anybody can know. */
     public boolean nothingStops(ClusterState state) {
-        return tasks.stream().filter(task -> !TaskStates.wanted(task)).allMatch(task -> TaskFate.released(state, task));
+        return tasks.stream().filter(task -> !TaskStates.wanted(task)).allMatch(task -> EffectiveTaskState.released(state, task));
     }
 
     /** The tasks but this one. */

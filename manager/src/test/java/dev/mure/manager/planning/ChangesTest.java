@@ -2,7 +2,7 @@ package dev.mure.manager.planning;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -16,7 +16,7 @@ class ChangesTest {
     void whatMayHaveWaitedForAForgottenTaskOfItsSlotIsLookedAt() {
         Scenario web = Scenario.nodes(2).create("v1", 2).settle().observe(1, TaskState.TASK_STATE_FAILED);
         ClusterState before = web.state();
-        Applied forgotten = Applier.applyAhead(before, Transaction.newBuilder()
+        ApplyResult forgotten = Applier.applyAhead(before, Transaction.newBuilder()
                 .addMutations(Mutation.newBuilder().setRemoveTask(web.oldest(1).getId()))
                 .build());
         assertThat(Changes.between(before, forgotten.delta(), forgotten.state()).tasks())

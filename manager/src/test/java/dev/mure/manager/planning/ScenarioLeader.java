@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.Scenario.Failover;
 import dev.mure.manager.planning.orchestrator.Planners;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.LeaderBegan;
@@ -72,7 +72,7 @@ final class ScenarioLeader {
                 .addAllMutations(mutations)
                 .build();
         history.add(transaction);
-        Applied applied = Applier.applyAhead(state, transaction);
+        ApplyResult applied = Applier.applyAhead(state, transaction);
         Changes changes = Changes.between(state, applied.delta(), applied.state());
         state = applied.state();
         return changes;

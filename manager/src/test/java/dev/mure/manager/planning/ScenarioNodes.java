@@ -2,7 +2,7 @@ package dev.mure.manager.planning;
 
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.traffic.HeldStops;
-import dev.mure.manager.planning.traffic.RouteSettlement;
+import dev.mure.manager.planning.traffic.RouteConvergence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ShutdownDelay;
@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 final class ScenarioNodes {
 
     private final ScenarioLeader leader;
-    private final RouteSettlement settlement = new RouteSettlement();
+    private final RouteConvergence settlement = new RouteConvergence();
     private int lastSession;
 
     ScenarioNodes(ScenarioLeader leader) {
@@ -96,7 +96,7 @@ final class ScenarioNodes {
         ClusterState state = leader.state();
         if (state.leavingTasks().stream().anyMatch(this::hasShutdownDelay) || state.leavingTasks().isEmpty()) {
             settlement.look(state, _ -> state.index(), leader.now())
-                    .ifPresent(settled -> news.add(RouteSettlement.mutation(state, settled, leader.now()).toBuilder()));
+                    .ifPresent(settled -> news.add(RouteConvergence.mutation(state, settled, leader.now()).toBuilder()));
         }
         for (Task task : leader.state().tasks()) {
             next(task).filter(seen -> reachable(task))

@@ -208,7 +208,7 @@ class FailoverTest {
             case ASSIGN_TASK -> tell(told, names.get(mutation.getAssignTask().getTaskId()) + " is placed",
                     "on " + mutation.getAssignTask().getNodeId());
             case SET_DESIRED_STATE -> tell(told, names.get(mutation.getSetDesiredState().getTaskId()),
-                    Describe.state(mutation.getSetDesiredState().getState()) + " after "
+                    TraceText.state(mutation.getSetDesiredState().getState()) + " after "
                             + names.getOrDefault(mutation.getSetDesiredState().getStartAfterStopOf(), "none"));
             case REMOVE_TASK -> tell(told, names.get(mutation.getRemoveTask()), "forget");
             case PUT_ROLLOUT -> tellOnce(told, "rollout", rollout(mutation.getPutRollout(), names));

@@ -6,7 +6,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.FailureKind;
@@ -75,7 +75,7 @@ final class FailureCount {
         boolean blamedOnNode = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_INFRASTRUCTURE
                 && seen.blamedOnNodes.merge(slot.number(), 1, Integer::sum) <= INFRASTRUCTURE_LIMIT;
         boolean alone =
-                slot.others(task).stream().noneMatch(other -> TaskFate.holds(before, other) && current.clean(other));
+                slot.others(task).stream().noneMatch(other -> EffectiveTaskState.holds(before, other) && current.clean(other));
         if (blamedOnNode) {
             return;
         }

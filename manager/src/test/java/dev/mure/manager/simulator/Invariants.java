@@ -2,12 +2,12 @@ package dev.mure.manager.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.planning.AgentAbility;
+import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -35,7 +35,7 @@ import java.util.TreeSet;
 final class Invariants {
 
     private final Trace trace;
-    private final Volumes volumes;
+    private final SimulatedVolumes volumes;
     private final UpdateBudget budget = new UpdateBudget();
     private final FailureCount failures = new FailureCount();
     private final RolloutRules rollouts = new RolloutRules(failures);
@@ -45,7 +45,7 @@ final class Invariants {
     /** Tasks that were told to run beside the one that they replace. */
     private final Set<String> beside = new HashSet<>();
 
-    Invariants(Trace trace, Volumes volumes) {
+    Invariants(Trace trace, SimulatedVolumes volumes) {
         this.trace = trace;
         this.volumes = volumes;
     }
@@ -59,7 +59,7 @@ final class Invariants {
         boolean byUser = asked.remove(transaction);
         Set<String> services = new TreeSet<>();
         for (Mutation mutation : transaction.getMutationsList()) {
-            trace.say(() -> "#" + after.index() + (byUser ? " USER " : " ") + Describe.mutation(after, mutation));
+            trace.say(() -> "#" + after.index() + (byUser ? " USER " : " ") + TraceText.mutation(after, mutation));
             if (mutation.hasSetNodeState() && mutation.getSetNodeState().getState() == NodeState.NODE_STATE_DOWN) {
                 before.tasksOnNode(mutation.getSetNodeState().getNodeId()).forEach(task -> excused.add(task.getId()));
             }
@@ -94,7 +94,7 @@ final class Invariants {
             now.ifPresent(task -> startsAlone(before, after, was, task));
             now.filter(task -> was.isEmpty()).ifPresent(task -> rollouts.backsOff(after, task));
         }
-        nodes.forEach(node -> NodeUse.check(after, node));
+        nodes.forEach(node -> CapacityInvariant.check(after, node));
         services.stream().map(after::service).flatMap(Optional::stream).forEach(
                 service -> budget.settle(after, service));
     }
@@ -125,7 +125,7 @@ final class Invariants {
                 && (!TaskStates.ended(old) || task.getStatus().getState() == old.getStatus().getState())
                 && (old.getNodeId().isEmpty() || task.getNodeId().equals(old.getNodeId()));
         if (!forward) {
-            assertThat(Describe.task(task)).as("a task goes back or moves").isEqualTo(Describe.task(old));
+            assertThat(TraceText.task(task)).as("a task goes back or moves").isEqualTo(TraceText.task(old));
         }
     }
 
@@ -142,7 +142,7 @@ final class Invariants {
         Slot slot = slotOf(after, task);
         List<Task> inTheWay = slot.others(task)
                 .stream()
-                .filter(other -> !TaskFate.released(after, other) || TaskFate.holds(after, other))
+                .filter(other -> !EffectiveTaskState.released(after, other) || EffectiveTaskState.holds(after, other))
                 .filter(other -> other.getDesired().getState() != TaskState.TASK_STATE_READY)
                 .filter(other -> TaskStates.wanted(other)
                         || !other.getId().equals(task.getDesired().getStartAfterStopOf())
@@ -151,16 +151,16 @@ final class Invariants {
         if (inTheWay.size() == 1 && followed(before, task, inTheWay.getFirst())) {
             return;
         }
-        if (inTheWay.size() == 1 && TaskFate.serves(after, inTheWay.getFirst())) {
+        if (inTheWay.size() == 1 && EffectiveTaskState.serves(after, inTheWay.getFirst())) {
             beside.add(task.getId());
             rollouts.mayRunBeside(before, after, slot, task, inTheWay.getFirst());
         } else {
-            assertThat(inTheWay.stream().map(Describe::task)).as("others beside the started " + Describe.task(task))
+            assertThat(inTheWay.stream().map(TraceText::task)).as("others beside the started " + TraceText.task(task))
                     .isEmpty();
         }
         Optional<Service> job = after.service(task.getServiceId()).filter(Service::hasJob);
         if (job.isPresent()) {
-            Jobs.mayStart(after, job.get(), task);
+            SimulatedJobs.mayStart(after, job.get(), task);
         } else {
             rollouts.mayStart(before, after, task);
         }
@@ -178,16 +178,16 @@ final class Invariants {
 
     /** I13: nobody stops a task that is at work without a reason, and what is taken out of service has to fit the budget. */
     private void stoppedForAReason(ClusterState before, ClusterState after, Task old, Task task) {
-        if (!TaskFate.serves(after, old.toBuilder().setStatus(task.getStatus()).build()) || TaskStates.wanted(task)) {
+        if (!EffectiveTaskState.serves(after, old.toBuilder().setStatus(task.getStatus()).build()) || TaskStates.wanted(task)) {
             return;
         }
         Service service = after.service(task.getServiceId()).orElseThrow();
-        if (service.getRemoved() || Jobs.mayStop(after, service, task)) {
+        if (service.getRemoved() || SimulatedJobs.mayStop(after, service, task)) {
             return;
         }
-        if (service.hasJob() && !AgentAbility.lacking(after, old)) {
+        if (service.hasJob() && !AgentCompatibility.lacking(after, old)) {
             assertThat(service.hasReplicated() && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
-                    .as("only scaling down stops the running job " + Describe.task(task))
+                    .as("only scaling down stops the running job " + TraceText.task(task))
                     .isTrue();
         }
         if (task.getDesired().getState() == TaskState.TASK_STATE_REMOVE) {
@@ -195,21 +195,21 @@ final class Invariants {
             return;
         }
         Slot slot = slotOf(after, task);
-        List<Task> rest = slot.wanted().stream().filter(other -> TaskFate.holds(after, other)).toList();
+        List<Task> rest = slot.wanted().stream().filter(other -> EffectiveTaskState.holds(after, other)).toList();
         boolean served = rest.stream().anyMatch(TaskStates::running);
-        boolean superfluous = rest.stream().anyMatch(other -> TaskFate.serves(after, other)
+        boolean superfluous = rest.stream().anyMatch(other -> EffectiveTaskState.serves(after, other)
                 && ((TaskStates.running(other) && !TaskStates.running(task))
                         || other.getMeta().getCreatedVersion() <= task.getMeta().getCreatedVersion()));
         CurrentSpec current = new CurrentSpec(after, service);
         if (!superfluous) {
-            assertThat(rest).as("successor of " + Describe.task(task))
-                    .anyMatch(other -> TaskStates.running(other) || Volumes.waitsForNode(after, other, task)
+            assertThat(rest).as("successor of " + TraceText.task(task))
+                    .anyMatch(other -> TaskStates.running(other) || SimulatedVolumes.waitsForNode(after, other, task)
                             || !TaskStates.before(other.getStatus().getState(), TaskState.TASK_STATE_READY));
             // As it was before: what an older agent can't make is told so only while it is wanted.
             boolean evicted = Eviction.due(after, old);
             boolean replaced = !current.clean(task) && rest.stream()
                     .anyMatch(other -> current.clean(other) && other.getRevision() != task.getRevision());
-            assertThat(evicted || replaced).as("reason to stop " + Describe.task(task)).isTrue();
+            assertThat(evicted || replaced).as("reason to stop " + TraceText.task(task)).isTrue();
             if (!evicted || replaced) {
                 rollouts.mayReplace(before, after, service, task, served);
             }
@@ -220,10 +220,10 @@ final class Invariants {
     }
 
     private static void forgottenOnlyWhenGone(ClusterState before, ClusterState after, Task old) {
-        boolean kept = TaskFate.lost(before, old) && LocalVolumes.hasLastingData(before, old)
+        boolean kept = EffectiveTaskState.lost(before, old) && LocalVolumes.hasLastingData(before, old)
                 && after.node(old.getNodeId()).isPresent();
-        assertThat(!kept && (TaskFate.released(before, old) || TaskFate.released(after, old)))
-                .as("forgets a task that may run: " + Describe.task(old))
+        assertThat(!kept && (EffectiveTaskState.released(before, old) || EffectiveTaskState.released(after, old)))
+                .as("forgets a task that may run: " + TraceText.task(old))
                 .isTrue();
     }
 
@@ -251,11 +251,11 @@ final class Invariants {
         }
         for (Slot slot : slots) {
             assertThat(slot.tasks()).as("what runs in slot " + slot.number() + " of a stable revision")
-                    .anyMatch(task -> current.clean(task) && (TaskFate.accomplished(after, task)
-                            || (TaskStates.running(task) && (TaskFate.holds(after, task)
+                    .anyMatch(task -> current.clean(task) && (EffectiveTaskState.accomplished(after, task)
+                            || (TaskStates.running(task) && (EffectiveTaskState.holds(after, task)
                                     // A node that is emptied may take it out of service in the same step.
                                     || before.task(task.getId())
-                                            .filter(old -> TaskFate.holds(before, old))
+                                            .filter(old -> EffectiveTaskState.holds(before, old))
                                             .isPresent()))));
         }
     }
@@ -287,14 +287,14 @@ final class Invariants {
      * What really runs, to be looked at when a process starts: at most one per slot, and the one that takes over, and on each node no
      * more than it has; those apart whose node was given up.
      */
-    void checkContainers(World world) {
+    void checkContainers(Simulation world) {
         Map<SlotId, String> alive = new HashMap<>();
         Set<SlotId> doubled = new HashSet<>();
         for (SimulatedAgent agent : world.agents()) {
             List<TaskSpec> running = new ArrayList<>();
             Set<NetworkAddress> addresses = new HashSet<>();
             aloneWithItsData(agent);
-            for (Container container : agent.containers()) {
+            for (SimulatedContainer container : agent.containers()) {
                 Task task = container.task;
                 if (container.alive() && !excused.contains(task.getId())) {
                     running.add(container.spec);
@@ -308,14 +308,14 @@ final class Invariants {
                             .isTrue();
                 }
             }
-            NodeUse.check(agent.description(), running);
+            CapacityInvariant.check(agent.description(), running);
         }
     }
 
     /** I20: what a slot has on a node, volumes and folders, is used by one task at a time, also where the node was given up in between. */
     private void aloneWithItsData(SimulatedAgent agent) {
         Map<SlotId, String> alive = new HashMap<>();
-        for (Container container : agent.containers()) {
+        for (SimulatedContainer container : agent.containers()) {
             Task task = container.task;
             if (container.alive() && LocalVolumes.hasLastingData(container.spec)) {
                 int slot = task.getOnlyNodeId().isEmpty() ? task.getSlot() : 0;

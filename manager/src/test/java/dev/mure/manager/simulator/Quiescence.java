@@ -6,9 +6,9 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagersSeen;
+import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -32,9 +32,9 @@ final class Quiescence {
     /** What takes its time is explained only when it takes long. */
     private static final long A_WHILE_MILLIS = 20_000;
 
-    private final World world;
+    private final Simulation world;
 
-    Quiescence(World world) {
+    Quiescence(Simulation world) {
         this.world = world;
     }
 
@@ -52,19 +52,19 @@ final class Quiescence {
         for (Service service : state.services()) {
             if (service.getRemoved() && state.tasksOfService(service.getId())
                     .stream()
-                    .allMatch(task -> TaskFate.lost(state, task) && LocalVolumes.hasLastingData(state, task))) {
+                    .allMatch(task -> EffectiveTaskState.lost(state, task) && LocalVolumes.hasLastingData(state, task))) {
                 continue; // It may still run with its data, on the node that stays away.
             }
             if (service.getRemoved()) {
                 problems.add("service " + service.getId() + " is still being removed");
             } else if (service.hasJob()) {
-                Jobs.inspect(state, service, problems);
+                SimulatedJobs.inspect(state, service, problems);
             } else {
                 inspect(state, service, problems);
-                Networks.inspect(state, service, problems);
+                SimulatedNetworks.inspect(state, service, problems);
             }
         }
-        TaskFiles.inspect(state, world.agents(), problems);
+        SimulatedFiles.inspect(state, world.agents(), problems);
         world.stacks().inspect(state, problems);
         for (SimulatedAgent agent : world.agents()) {
             inspect(state, agent, problems);
@@ -98,12 +98,12 @@ final class Quiescence {
 
     /** A user who asks why a slot does not run gets a reason and something to do, whatever happened before. */
     private boolean isExplained(ClusterState state, Slot slot) {
-        boolean runs = slot.wanted().stream().anyMatch(task -> TaskFate.runs(state, task));
+        boolean runs = slot.wanted().stream().anyMatch(task -> EffectiveTaskState.runs(state, task));
         boolean done = slot.wanted().isEmpty()
-                && slot.last().filter(task -> TaskFate.accomplished(state, task)).isPresent();
+                && slot.last().filter(task -> EffectiveTaskState.accomplished(state, task)).isPresent();
         List<Explanation> told = runs || done
                 ? List.of()
-                : new Explanations(state, world.log().state().clockMillis() + A_WHILE_MILLIS, ManagersSeen.ALL)
+                : new Explanations(state, world.log().state().clockMillis() + A_WHILE_MILLIS, ManagerObservations.ALL)
                         .of(slot.tasks().getLast());
         return runs || done || told.stream().anyMatch(one -> !one.getSummary().isEmpty() && !one.getStep().isEmpty());
     }
@@ -117,7 +117,7 @@ final class Quiescence {
         }
         for (Node node : state.nodes()) {
             boolean has = nodes.contains(node.getId());
-            boolean meant = NodeUse.meets(spec, node);
+            boolean meant = CapacityInvariant.meets(spec, node);
             if (!has && meant && usable(state, node.getId())) {
                 problems.add(service.getId() + " is missing on " + node.getId());
             }
@@ -137,7 +137,7 @@ final class Quiescence {
     private void inspect(ClusterState state, Service service, CurrentSpec current, Slot slot, boolean mayBeOld,
             List<String> problems) {
         // One that is lost with its data goes on when its node is back; another may wait with it.
-        List<Task> wanted = slot.wanted().stream().filter(task -> !TaskFate.lost(state, task)).toList();
+        List<Task> wanted = slot.wanted().stream().filter(task -> !EffectiveTaskState.lost(state, task)).toList();
         if (wanted.isEmpty() && !slot.wanted().isEmpty()) {
             return;
         }
@@ -157,7 +157,7 @@ final class Quiescence {
         }
         if (!refused && onlyGood && !(waits && wanted.size() == 1)
                 && wanted.stream()
-                        .noneMatch(task -> TaskFate.serves(state, task) && TaskStates.running(task)
+                        .noneMatch(task -> EffectiveTaskState.serves(state, task) && TaskStates.running(task)
                                 && reallyRuns(task))) {
             problems.add(name + " does not run");
         }
@@ -175,7 +175,7 @@ final class Quiescence {
     }
 
     private static boolean waitsForRoom(ClusterState state, Task task) {
-        return TaskStates.wanted(task) && TaskFate.unassigned(task) && !NodeUse.hasPlace(state, task);
+        return TaskStates.wanted(task) && EffectiveTaskState.unassigned(task) && !CapacityInvariant.hasPlace(state, task);
     }
 
     private static boolean mayStayEnded(ClusterState state, Task task) {
@@ -203,7 +203,7 @@ final class Quiescence {
         if (!agent.connected()) {
             problems.add(agent.nodeId() + " is not connected");
         }
-        for (Container container : agent.containers()) {
+        for (SimulatedContainer container : agent.containers()) {
             Optional<Task> task = state.task(container.task.getId());
             if (container.alive() && task.filter(TaskStates::wanted).isEmpty()) {
                 problems.add(agent.nodeId() + " runs " + container.task.getId() + ", which nobody wants");
@@ -211,10 +211,10 @@ final class Quiescence {
         }
     }
 
-    private static Image image(ClusterState state, Service service, long revision) {
+    private static SimulatedImage image(ClusterState state, Service service, long revision) {
         return state.revision(service.getId(), revision)
                 .map(Revision::getTask)
-                .map(spec -> Image.of(spec.getContainer().getImage()))
+                .map(spec -> SimulatedImage.of(spec.getContainer().getImage()))
                 .orElseThrow();
     }
 }

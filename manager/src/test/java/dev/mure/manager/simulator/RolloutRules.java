@@ -9,7 +9,7 @@ import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ShutdownDelay;
@@ -119,7 +119,7 @@ final class RolloutRules {
                 .filter(slot -> Slot.of(before, new SlotId(service.getId(), slot))
                         .tasks()
                         .stream()
-                        .noneMatch(task -> current.clean(task) && TaskFate.holds(before, task)
+                        .noneMatch(task -> current.clean(task) && EffectiveTaskState.holds(before, task)
                                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING))
                 .collect(Collectors.toSet());
         if (taken.isEmpty()) {
@@ -189,7 +189,7 @@ final class RolloutRules {
             for (Slot slot : Slot.existingOf(after, service.getId())) {
                 Task stands = slot.wanted().isEmpty() ? slot.last().orElseThrow() : slot.wanted().getFirst();
                 assertThat(current.clean(stands) || !usable(after, stands))
-                        .as("completed with " + Describe.task(stands))
+                        .as("completed with " + TraceText.task(stands))
                         .isTrue();
             }
         }
@@ -266,14 +266,14 @@ final class RolloutRules {
         // What an earlier rollout left between two tasks is finished, also if it turns out to be on the wanted spec already.
         boolean known = before.task(task.getId()).isPresent();
         boolean leftOver = before.task(predecessor.get().getId())
-                .filter(old -> !TaskStates.wanted(old) || (known && !TaskFate.holds(after, old)))
+                .filter(old -> !TaskStates.wanted(old) || (known && !EffectiveTaskState.holds(after, old)))
                 .isPresent();
-        assertThat(leftOver || begun(rollout, task.getSlot())).as("a rollout that starts " + Describe.task(task))
+        assertThat(leftOver || begun(rollout, task.getSlot())).as("a rollout that starts " + TraceText.task(task))
                 .isTrue();
         boolean paused = rollout.filter(RolloutStates::paused).isPresent()
                 && rollout(before, service.get()).filter(RolloutStates::paused).isPresent();
-        assertThat(paused && TaskFate.serves(after, predecessor.get()))
-                .as("starts beside another while it is paused: " + Describe.task(task))
+        assertThat(paused && EffectiveTaskState.serves(after, predecessor.get()))
+                .as("starts beside another while it is paused: " + TraceText.task(task))
                 .isFalse();
     }
 
@@ -284,7 +284,7 @@ final class RolloutRules {
         boolean updated = current.clean(task) && !current.clean(other) && task.getRevision() != other.getRevision();
         if (!updated) {
             assertThat(Eviction.due(after, other) || Eviction.due(before, other))
-                    .as("runs beside " + Describe.task(other))
+                    .as("runs beside " + TraceText.task(other))
                     .isTrue();
             assertThat(service.getUpdate().getOrder()).isNotEqualTo(UpdateConfig.Order.STOP_FIRST);
             return;
@@ -293,12 +293,12 @@ final class RolloutRules {
         assertThat(rollout.stream()
                 .flatMap(update -> update.getSlotsList().stream())
                 .filter(progress -> progress.getSlot() == slot.number())
-                .map(SlotProgress::getOrder)).as("order of the slot of " + Describe.task(task))
+                .map(SlotProgress::getOrder)).as("order of the slot of " + TraceText.task(task))
                 .contains(UpdateConfig.Order.START_FIRST);
         long doubled = Slot.existingOf(after, service.getId())
                 .stream()
                 .filter(some -> usable(after, some.tasks().getLast()))
-                .filter(some -> some.tasks().stream().filter(told -> TaskFate.serves(after, told)).count() > 1)
+                .filter(some -> some.tasks().stream().filter(told -> EffectiveTaskState.serves(after, told)).count() > 1)
                 .filter(some -> some.wanted().stream().anyMatch(told -> !current.clean(told)))
                 .count();
         int size = Slot.existingOf(after, service.getId()).size();
@@ -309,10 +309,10 @@ final class RolloutRules {
     /** I18: while it is paused a rollout stops nothing that serves, unless the new task has taken over already. */
     void mayReplace(ClusterState before, ClusterState after, Service service, Task task, boolean served) {
         Optional<Rollout> rollout = rollout(after, service);
-        assertThat(begun(rollout, task.getSlot())).as("a rollout that stops " + Describe.task(task)).isTrue();
+        assertThat(begun(rollout, task.getSlot())).as("a rollout that stops " + TraceText.task(task)).isTrue();
         boolean paused = rollout.filter(RolloutStates::paused).isPresent()
                 && rollout(before, service).filter(RolloutStates::paused).isPresent();
-        assertThat(paused && !served).as("stopped while it is paused: " + Describe.task(task)).isFalse();
+        assertThat(paused && !served).as("stopped while it is paused: " + TraceText.task(task)).isFalse();
     }
 
     /** Slots go when there are too many of them, and global ones when their node has to be left. */
@@ -323,8 +323,8 @@ final class RolloutRules {
         } else {
             TaskSpec spec = after.currentRevision(service).map(Revision::getTask).orElseThrow();
             assertThat(after.node(task.getOnlyNodeId())
-                    .filter(node -> node.getAvailability() != Node.Availability.DRAIN && NodeUse.meets(spec, node)))
-                    .as("reason to remove " + Describe.task(task))
+                    .filter(node -> node.getAvailability() != Node.Availability.DRAIN && CapacityInvariant.meets(spec, node)))
+                    .as("reason to remove " + TraceText.task(task))
                     .isEmpty();
         }
     }
@@ -356,10 +356,10 @@ final class RolloutRules {
         double delay = first > 0 ? first * Math.pow(2, inARow - 1) : inARow < 2 ? 0 : 100 * Math.pow(2, inARow - 2);
         double cap = Math.max(Durations.toMillis(policy.getDelay()),
                 policy.hasMaxDelay() ? Durations.toMillis(policy.getMaxDelay()) : 5 * 60_000);
-        assertThat((double) task.getRestart().getNotBeforeClockMillis()).as("restart of " + Describe.task(task))
+        assertThat((double) task.getRestart().getNotBeforeClockMillis()).as("restart of " + TraceText.task(task))
                 .isEqualTo(failed.get().getStatus().getClockMillis() + Math.min(delay, cap));
         if (policy.getMaxAttempts() > 0 && Durations.toMillis(policy.getWindow()) == 0) {
-            assertThat(task.getRestart().getAttempts()).as("attempts of " + Describe.task(task))
+            assertThat(task.getRestart().getAttempts()).as("attempts of " + TraceText.task(task))
                     .isLessThanOrEqualTo(policy.getMaxAttempts());
         }
     }

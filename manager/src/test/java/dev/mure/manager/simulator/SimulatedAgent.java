@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.features.NewFields;
 import dev.mure.manager.doors.dispatcher.SentFiles;
-import dev.mure.manager.planning.AgentAbility;
+import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -35,14 +35,14 @@ final class SimulatedAgent {
 
     /** Of what nobody knows any more. */
     private static final TaskSpec UNKNOWN = TaskSpec.newBuilder()
-            .setContainer(ContainerSpec.newBuilder().setImage(Image.GOOD.tagged(0)))
+            .setContainer(ContainerSpec.newBuilder().setImage(SimulatedImage.GOOD.tagged(0)))
             .build();
 
-    private final World world;
+    private final Simulation world;
     private final String nodeId;
     private NodeDescription description;
     private final Random random;
-    private final TreeMap<String, Container> containers = new TreeMap<>();
+    private final TreeMap<String, SimulatedContainer> containers = new TreeMap<>();
     private final SentFiles files = new SentFiles();
     private boolean machineUp = true;
     private boolean connected;
@@ -53,7 +53,7 @@ final class SimulatedAgent {
     private long seenIndex;
     private boolean reporting;
 
-    SimulatedAgent(World world, String nodeId) {
+    SimulatedAgent(Simulation world, String nodeId) {
         this.world = world;
         this.nodeId = nodeId;
         this.description = world.networks().restarted(world.builds().restarted(world.scarcity().node(nodeId)));
@@ -68,7 +68,7 @@ final class SimulatedAgent {
         return nodeId;
     }
 
-    Collection<Container> containers() {
+    Collection<SimulatedContainer> containers() {
         return containers.values();
     }
 
@@ -115,7 +115,7 @@ final class SimulatedAgent {
 
     /** The node gets the newest build, if it has an older one. */
     void upgrade() {
-        NodeDescription newest = world.networks().upgraded(Builds.upgraded(description));
+        NodeDescription newest = world.networks().upgraded(SimulatedBuilds.upgraded(description));
         if (!newest.equals(description)) {
             startAgain(newest);
             disconnect();
@@ -144,7 +144,7 @@ final class SimulatedAgent {
     private void crashMachine() {
         world.trace().say(() -> nodeId + " crashes");
         machineUp = false;
-        for (Container container : containers.values()) {
+        for (SimulatedContainer container : containers.values()) {
             container.activity++;
             container.interrupted = true;
             container.stopping = false;
@@ -269,7 +269,7 @@ final class SimulatedAgent {
         }
         seenIndex = state.index();
         List<Task> tasks =
-                state.tasksOnNode(nodeId).stream().filter(task -> !AgentAbility.lacking(state, task)).toList();
+                state.tasksOnNode(nodeId).stream().filter(task -> !AgentCompatibility.lacking(state, task)).toList();
         files.hear(state, tasks);
         tasks.forEach(task -> obey(state, task));
         // An ended container goes when its task was forgotten; one that lives needs an order.
@@ -277,12 +277,12 @@ final class SimulatedAgent {
     }
 
     private void obey(ClusterState state, Task task) {
-        Container container = containers.get(task.getId());
+        SimulatedContainer container = containers.get(task.getId());
         if (container == null) {
             if (TaskStates.ended(task)) {
                 return;
             }
-            container = new Container(task, specOf(state, task));
+            container = new SimulatedContainer(task, specOf(state, task));
             container.desired = HeldStops.order(state, task);
             containers.put(task.getId(), container);
         }
@@ -302,7 +302,7 @@ final class SimulatedAgent {
     }
 
     /** One step of supervision: from what is and what is wanted to the next thing to do. */
-    private void step(Container container) {
+    private void step(SimulatedContainer container) {
         if (!machineUp || container.ended()) {
             return;
         }
@@ -320,19 +320,19 @@ final class SimulatedAgent {
         }
     }
 
-    private boolean predecessorEnded(Container container) {
-        Container predecessor = containers.get(container.desired.getStartAfterStopOf());
+    private boolean predecessorEnded(SimulatedContainer container) {
+        SimulatedContainer predecessor = containers.get(container.desired.getStartAfterStopOf());
         return predecessor == null || predecessor.ended();
     }
 
-    private void prepare(Container container) {
+    private void prepare(SimulatedContainer container) {
         assertThat(NewFields.in(container.spec).level()).as("what %s asks of %s", container.task.getId(), nodeId)
                 .isLessThanOrEqualTo(description.getFeatureLevel());
         container.interrupted = false;
         later(container, world.faults().prepareTime(), () -> {
-            if (container.image == Image.MISSING) {
+            if (container.image == SimulatedImage.MISSING) {
                 fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE);
-            } else if (!Image.fits(container.reference(), nodeId) || world.faults().engineFails()) {
+            } else if (!SimulatedImage.fits(container.reference(), nodeId) || world.faults().engineFails()) {
                 container.registryTrouble = random.nextBoolean();
                 fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE);
             } else {
@@ -341,19 +341,19 @@ final class SimulatedAgent {
         });
     }
 
-    private void start(Container container) {
+    private void start(SimulatedContainer container) {
         if (!world.files().start(world.log().state(), container, files)) {
             later(container, 0,
                     () -> fail(container, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION));
             return;
         }
-        long time = world.faults().startTime() + (container.image == Image.SLOW ? world.faults().slowStart() : 0);
-        boolean crashesNow = container.image == Image.CRASHES
-                || (container.image == Image.FLAPS && random.nextInt(3) == 0);
-        boolean crashesLater = container.image == Image.CRASHES_LATER
-                || (container.image == Image.FLAPS && random.nextBoolean())
+        long time = world.faults().startTime() + (container.image == SimulatedImage.SLOW ? world.faults().slowStart() : 0);
+        boolean crashesNow = container.image == SimulatedImage.CRASHES
+                || (container.image == SimulatedImage.FLAPS && random.nextInt(3) == 0);
+        boolean crashesLater = container.image == SimulatedImage.CRASHES_LATER
+                || (container.image == SimulatedImage.FLAPS && random.nextBoolean())
                 || (container.image.stays() && world.faults().goodTaskCrashes());
-        if (container.image == Image.NEVER_HEALTHY) {
+        if (container.image == SimulatedImage.NEVER_HEALTHY) {
             return;
         }
         later(container, time, () -> {
@@ -365,18 +365,18 @@ final class SimulatedAgent {
             if (crashesLater) {
                 later(container, world.faults().lifeTime(),
                         () -> fail(container, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION));
-            } else if (container.image == Image.COMPLETES) {
+            } else if (container.image == SimulatedImage.COMPLETES) {
                 later(container, world.faults().lifeTime(), () -> become(container, TaskState.TASK_STATE_COMPLETE));
             }
         });
     }
 
-    private void fail(Container container, TaskState state, FailureKind kind) {
+    private void fail(SimulatedContainer container, TaskState state, FailureKind kind) {
         container.failure = kind;
         become(container, state);
     }
 
-    private void stop(Container container) {
+    private void stop(SimulatedContainer container) {
         if (!container.stopping) {
             container.stopping = true;
             world.traffic().checkStop(container.task.getId());
@@ -385,7 +385,7 @@ final class SimulatedAgent {
         }
     }
 
-    private void later(Container container, long delay, Runnable action) {
+    private void later(SimulatedContainer container, long delay, Runnable action) {
         long activity = ++container.activity;
         world.timeline().after(delay, () -> {
             if (container.activity == activity && machineUp && containers.containsValue(container)) {
@@ -394,8 +394,8 @@ final class SimulatedAgent {
         });
     }
 
-    private void become(Container container, TaskState state) {
-        world.trace().say(() -> nodeId + ": " + container.task.getId() + " is " + Describe.state(state));
+    private void become(SimulatedContainer container, TaskState state) {
+        world.trace().say(() -> nodeId + ": " + container.task.getId() + " is " + TraceText.state(state));
         container.state = state;
         if (state == TaskState.TASK_STATE_STARTING) {
             container.started = true;
@@ -441,7 +441,7 @@ final class SimulatedAgent {
 
     private List<Mutation> news() {
         List<Mutation> news = new ArrayList<>();
-        for (Container container : containers.values()) {
+        for (SimulatedContainer container : containers.values()) {
             if (container.acknowledged != container.state) {
                 news.add(Mutation.newBuilder()
                         .setObserveTask(ObserveTask.newBuilder()

@@ -39,7 +39,7 @@ final class SimulatedTraffic {
         private Set<String> tasks = Set.of();
     }
 
-    private final World world;
+    private final Simulation world;
     private final Random random;
     /** Whether services publish ports. */
     private final boolean publishes;
@@ -48,7 +48,7 @@ final class SimulatedTraffic {
     private final boolean used;
     private final Map<String, Taken> byNode = new HashMap<>();
 
-    SimulatedTraffic(World world, long seed) {
+    SimulatedTraffic(Simulation world, long seed) {
         this.world = world;
         publishes = seed % 3 == 1;
         delays = seed % 6 == 4;
@@ -136,7 +136,7 @@ final class SimulatedTraffic {
     }
 
     /** Nobody is told what nobody waits for. */
-    private void report(Leader leader, SimulatedAgent agent) {
+    private void report(SimulatedLeader leader, SimulatedAgent agent) {
         Taken taken = byNode.get(agent.nodeId());
         if (taken != null && agent.connected() && agent.session().equals(taken.session)
                 && !HeldStops.in(world.log().state()).isEmpty()) {
@@ -148,7 +148,7 @@ final class SimulatedTraffic {
     }
 
     /** The managers see that somebody else leads, and tell it again. */
-    void elected(Leader leader) {
+    void elected(SimulatedLeader leader) {
         if (used) {
             world.timeline().after(random.nextInt(200),
                     () -> world.agents().forEach(agent -> report(leader, agent)));

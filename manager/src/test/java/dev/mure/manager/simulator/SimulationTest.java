@@ -31,7 +31,7 @@ class SimulationTest {
     }
 
     private static void live(long seed, boolean traced) {
-        World world = new World(seed, traced);
+        Simulation world = new Simulation(seed, traced);
         try {
             world.live();
         } catch (AssertionError | RuntimeException e) {

@@ -6,7 +6,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Node;
@@ -95,7 +95,7 @@ final class UpdateBudget {
     private static boolean out(ClusterState state, Slot slot) {
         return !slot.wanted().isEmpty() && slot.tasks()
                 .stream()
-                .noneMatch(task -> TaskFate.holds(state, task) && TaskStates.running(task));
+                .noneMatch(task -> EffectiveTaskState.holds(state, task) && TaskStates.running(task));
     }
 
     /** A slot whose node can't be used is out until the node is back, and nobody waits for it. */
@@ -122,12 +122,12 @@ final class UpdateBudget {
     }
 
     private static boolean hasAPlaceForTheFirstTime(ClusterState state, Task task) {
-        return TaskFate.holds(state, task) && !TaskFate.unassigned(task) && !task.hasRestart()
-                && state.clockMillis() - task.getStatus().getClockMillis() < patienceMillis(state, task);
+        return EffectiveTaskState.holds(state, task) && !EffectiveTaskState.unassigned(task) && !task.hasRestart()
+                && state.clockMillis() - task.getStatus().getClockMillis() < timeoutMillis(state, task);
     }
 
     /** What does not come to run within the start deadline is not waited for. */
-    private static long patienceMillis(ClusterState state, Task task) {
+    private static long timeoutMillis(ClusterState state, Task task) {
         Service service = state.service(task.getServiceId()).orElseThrow();
         long deadline = Durations.toMillis(policy(state, service).getStartDeadline());
         return deadline > 0 ? deadline : 5 * 60_000;

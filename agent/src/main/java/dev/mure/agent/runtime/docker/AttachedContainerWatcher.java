@@ -7,7 +7,7 @@ import com.github.dockerjava.api.model.ContainerNetworkSettings;
 import com.github.dockerjava.api.model.Network;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.common.base.Strings;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.v1.AttachedContainer;
@@ -93,7 +93,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
                         }
                         return true;
                     });
-                } catch (RuntimeFailure | Refused e) {
+                } catch (ContainerRuntimeException | Refused e) {
                     log.debug("Event stream of the engine failed; retrying", e);
                 }
                 Thread.sleep(RETRY);
@@ -123,13 +123,13 @@ public final class AttachedContainerWatcher implements AutoCloseable {
             }
             Thread.sleep(PAUSE);
             return true;
-        } catch (RuntimeFailure | Refused e) {
+        } catch (ContainerRuntimeException | Refused e) {
             log.debug("Listing attached containers failed; retrying", e);
             return false;
         }
     }
 
-    private AttachedContainers list() throws RuntimeFailure, Refused, InterruptedException {
+    private AttachedContainers list() throws ContainerRuntimeException, Refused, InterruptedException {
         Map<String, String> clusterIds = engine.call("list networks", TIMEOUT,
                 docker -> docker.listNetworksCmd().withFilter("label", List.of(networkLabel)).exec()).stream()
                 .collect(Collectors.toMap(Network::getId,
@@ -151,7 +151,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     }
 
     private AttachedContainer describe(Container container, Map<String, String> clusterIds)
-            throws RuntimeFailure, Refused, InterruptedException {
+            throws ContainerRuntimeException, Refused, InterruptedException {
         // Further names, with a second slash, are those of links.
         AttachedContainer.Builder described = AttachedContainer.newBuilder().setName(
                 Stream.of(container.getNames()).filter(name -> name.lastIndexOf('/') == 0).findFirst().orElse("/")
@@ -175,7 +175,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
 
     /** As the engine resolves them on its own node: with the container's host name and short id. */
     private List<String> aliases(Container container, ContainerNetwork endpoint)
-            throws RuntimeFailure, Refused, InterruptedException {
+            throws ContainerRuntimeException, Refused, InterruptedException {
         List<String> known = aliasesByEndpoint.get(endpoint.getEndpointId());
         if (known != null) {
             return known;

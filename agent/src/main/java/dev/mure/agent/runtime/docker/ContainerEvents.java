@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import java.io.BufferedReader;
@@ -60,7 +60,7 @@ final class ContainerEvents implements AutoCloseable {
     }
 
     /** Whether the engine remembers that it was told to send a signal to that container during that time, which is past. */
-    boolean tellOfSignal(String containerId, Instant from, Instant to) throws RuntimeFailure, InterruptedException {
+    boolean tellOfSignal(String containerId, Instant from, Instant to) throws ContainerRuntimeException, InterruptedException {
         String filters = "{\"type\":[\"container\"],\"event\":[\"kill\"],\"container\":[\"" + containerId + "\"]}";
         try {
             return engine.stream("past events", Method.GET, "/events?since=" + timestamp(from) + "&until="
@@ -112,7 +112,7 @@ final class ContainerEvents implements AutoCloseable {
             while (true) {
                 try {
                     var _ = engine.stream("events", Method.GET, PATH, this::deliver);
-                } catch (RuntimeFailure | Refused e) {
+                } catch (ContainerRuntimeException | Refused e) {
                     log.debug("No events from the engine, trying again", e);
                 }
                 Thread.sleep(RECONNECT);

@@ -5,7 +5,7 @@ import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.Mount;
 import com.github.dockerjava.api.model.MountType;
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.files.TaskFolders;
+import dev.mure.agent.files.TaskFileMounts;
 import dev.mure.v1.FileTarget;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,12 +26,12 @@ import java.util.Optional;
  * @param variables
  *            the names of those that are to hold a secret
  */
-record ContainerFiles(Map<String, TaskFolders.Entry> entries, Map<String, String> mounts, List<String> variables) {
+record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, String> mounts, List<String> variables) {
 
     private static final String SECRETS = "/run/secrets";
 
     static ContainerFiles of(List<TaskFile> files) {
-        Map<String, TaskFolders.Entry> entries = new LinkedHashMap<>();
+        Map<String, TaskFileMounts.Entry> entries = new LinkedHashMap<>();
         Map<String, String> mounts = new LinkedHashMap<>();
         List<String> variables = new ArrayList<>();
         for (TaskFile file : files) {
@@ -48,17 +48,17 @@ record ContainerFiles(Map<String, TaskFolders.Entry> entries, Map<String, String
             if (!file.env().isEmpty()) {
                 // The container's user reads it, whoever that is.
                 entries.put("variables/" + file.env(),
-                        new TaskFolders.Entry(file.content(), Optional.of(0), Optional.of(0), 0444));
-                mounts.put(VariableLauncher.FOLDER, "variables");
+                        new TaskFileMounts.Entry(file.content(), Optional.of(0), Optional.of(0), 0444));
+                mounts.put(SecretEnvLauncher.DIRECTORY, "variables");
                 variables.add(file.env());
             }
         }
         return new ContainerFiles(entries, mounts, variables);
     }
 
-    private static TaskFolders.Entry entry(TaskFile file) {
+    private static TaskFileMounts.Entry entry(TaskFile file) {
         FileTarget target = file.target().orElseThrow();
-        return new TaskFolders.Entry(file.content(), id(target.getUid()), id(target.getGid()), target.getMode());
+        return new TaskFileMounts.Entry(file.content(), id(target.getUid()), id(target.getGid()), target.getMode());
     }
 
     private static Optional<Integer> id(String number) {
@@ -66,14 +66,14 @@ record ContainerFiles(Map<String, TaskFolders.Entry> entries, Map<String, String
     }
 
     /** Asks for the mounts, as such that fail when the source is not there: binds would make an empty folder in its place. */
-    CreateContainerCmd mount(CreateContainerCmd create, Path folder) {
+    CreateContainerCmd mount(CreateContainerCmd create, Path directory) {
         if (mounts.isEmpty()) {
             return create;
         }
         HostConfig host = Objects.requireNonNull(create.getHostConfig());
         List<Mount> all = new ArrayList<>(Objects.requireNonNullElse(host.getMounts(), List.of()));
         mounts.forEach((place, source) -> all.add(new Mount().withType(MountType.BIND)
-                .withSource(folder.resolve(source).toString())
+                .withSource(directory.resolve(source).toString())
                 .withTarget(place)
                 .withReadOnly(true)));
         return create.withHostConfig(host.withMounts(all));

@@ -3,11 +3,11 @@ package dev.mure.agent.runtime.docker;
 import com.github.dockerjava.api.command.CreateContainerCmd;
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.HostConfig;
-import dev.mure.agent.runtime.Attachments;
-import dev.mure.agent.runtime.Attachments.Attachment;
+import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.NetworkAttachments.Attachment;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.v1.DnsConfig;
@@ -39,7 +39,7 @@ final class ContainerNetworks {
     private ContainerNetworks() {}
 
     static void describe(CreateContainerCmd create, HostConfig host, ContainerRequest request) {
-        Attachments attachments = request.attachments();
+        NetworkAttachments attachments = request.attachments();
         DnsConfig dns = request.spec().getDns();
         if (dns.getSearchCount() > 0) {
             host.withDnsSearch(dns.getSearchList());
@@ -65,8 +65,8 @@ final class ContainerNetworks {
         }
     }
 
-    static void connectFurther(EngineConnection engine, ContainerRef container, Attachments attachments)
-            throws Refused, RuntimeFailure, InterruptedException {
+    static void connectFurther(EngineConnection engine, ContainerRef container, NetworkAttachments attachments)
+            throws Refused, ContainerRuntimeException, InterruptedException {
         List<Attachment> all = attachments.networks();
         for (Attachment further : all.subList(Math.min(1, all.size()), all.size())) {
             try {

@@ -4,10 +4,10 @@ import com.github.dockerjava.api.command.CreateContainerCmd;
 import com.github.dockerjava.api.model.ContainerConfig;
 import com.github.dockerjava.api.model.Info;
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.files.TaskFolders;
+import dev.mure.agent.files.TaskFileMounts;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.HeldContainer;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.SpecSupport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,13 +22,13 @@ public final class DockerFiles implements AutoCloseable {
     /** Of an agent whose memory the engine doesn't see. */
     public static final DockerFiles NONE = new DockerFiles(Optional.empty(), Optional.empty());
 
-    private final Optional<TaskFolders> folders;
-    private final Optional<VariableLauncher> launcher;
+    private final Optional<TaskFileMounts> directories;
+    private final Optional<SecretEnvLauncher> launcher;
     /** As the engine said last. */
-    private volatile ContainerRoot root = ContainerRoot.OURS;
+    private volatile RemappedRoot root = RemappedRoot.OURS;
 
-    private DockerFiles(Optional<TaskFolders> folders, Optional<VariableLauncher> launcher) {
-        this.folders = folders;
+    private DockerFiles(Optional<TaskFileMounts> directories, Optional<SecretEnvLauncher> launcher) {
+        this.directories = directories;
         this.launcher = launcher;
     }
 
@@ -41,12 +41,12 @@ public final class DockerFiles implements AutoCloseable {
      *            where a program for containers may lie
      */
     public static DockerFiles in(Path memory, Path programs) throws IOException {
-        return new DockerFiles(TaskFolders.mountedAt(memory), VariableLauncher.in(programs));
+        return new DockerFiles(TaskFileMounts.mountedAt(memory), SecretEnvLauncher.in(programs));
     }
 
     /** What containers of that engine can have. */
     SpecSupport limit(SpecSupport support, Info engine) {
-        Optional<ContainerRoot> said = folders.flatMap(_ -> ContainerRoot.of(engine));
+        Optional<RemappedRoot> said = directories.flatMap(_ -> RemappedRoot.of(engine));
         if (said.isEmpty()) {
             return support.without("container.secrets", "container.configs");
         }
@@ -55,11 +55,11 @@ public final class DockerFiles implements AutoCloseable {
     }
 
     /** Writes those of a container, before it is made and before each start. */
-    void write(String taskId, List<TaskFile> files) throws RuntimeFailure {
+    void write(String taskId, List<TaskFile> files) throws ContainerRuntimeException {
         if (files.isEmpty()) {
             return;
         }
-        TaskFolders memory = folders.orElseThrow(() -> new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+        TaskFileMounts memory = directories.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 files.getFirst() + ": this node can't give it to containers: its agent must be root on the engine's"
                         + " machine"));
         try {
@@ -81,26 +81,26 @@ public final class DockerFiles implements AutoCloseable {
      *            of a request with variables
      */
     UnaryOperator<CreateContainerCmd> addition(ContainerRequest request, Optional<ContainerConfig> image)
-            throws RuntimeFailure {
-        if (request.files().isEmpty() || folders.isEmpty()) {
+            throws ContainerRuntimeException {
+        if (request.files().isEmpty() || directories.isEmpty()) {
             return UnaryOperator.identity();
         }
         ContainerFiles files = ContainerFiles.of(request.files());
-        Path folder = folders.get().of(request.taskId());
+        Path directory = directories.get().of(request.taskId());
         if (image.isEmpty()) {
-            return create -> files.mount(create, folder);
+            return create -> files.mount(create, directory);
         }
-        VariableLauncher program = launcher.orElseThrow(() -> new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+        SecretEnvLauncher program = launcher.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 "secrets can't be variables on this node: there is no launcher for its processor"));
-        List<String> command = VariableLauncher.command(request.spec(), image.get());
+        List<String> command = SecretEnvLauncher.command(request.spec(), image.get());
         Path installed = program.installed();
-        return create -> VariableLauncher.wrap(files.mount(create, folder), installed, command, files.variables());
+        return create -> SecretEnvLauncher.wrap(files.mount(create, directory), installed, command, files.variables());
     }
 
-    void delete(String taskId) throws RuntimeFailure {
-        if (folders.isPresent()) {
+    void delete(String taskId) throws ContainerRuntimeException {
+        if (directories.isPresent()) {
             try {
-                folders.get().delete(taskId);
+                directories.get().delete(taskId);
             } catch (IOException | UncheckedIOException e) {
                 throw trouble(e);
             }
@@ -108,23 +108,23 @@ public final class DockerFiles implements AutoCloseable {
     }
 
     /** Removes what a crash left of containers that are gone. */
-    void sweep(List<HeldContainer> held) throws RuntimeFailure {
-        if (folders.isPresent()) {
+    void sweep(List<ExistingContainer> held) throws ContainerRuntimeException {
+        if (directories.isPresent()) {
             try {
-                folders.get().sweep(held.stream().map(found -> found.container().taskId()).toList());
+                directories.get().sweep(held.stream().map(found -> found.container().taskId()).toList());
             } catch (IOException | UncheckedIOException e) {
                 throw trouble(e);
             }
         }
     }
 
-    private static RuntimeFailure trouble(Exception e) {
-        return new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+    private static ContainerRuntimeException trouble(Exception e) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 "secrets and configs can't be kept in memory: " + e.getMessage(), e);
     }
 
     @Override
     public void close() {
-        folders.ifPresent(TaskFolders::close);
+        directories.ifPresent(TaskFileMounts::close);
     }
 }

@@ -3,11 +3,11 @@ package dev.mure.agent.runtime.docker;
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.CreateNetworkCmd;
 import com.github.dockerjava.api.model.Network;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
-import dev.mure.node.PacketSize;
+import dev.mure.node.Mtu;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -67,10 +67,10 @@ public final class DockerNetworks implements AutoCloseable {
             return Optional.of("its container engine may be on another machine");
         }
         try {
-            return EngineMeans.isRootless(engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec()))
+            return EngineCapabilities.isRootless(engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec()))
                     ? Optional.of("its container engine does not run as root")
                     : Optional.empty();
-        } catch (Refused | RuntimeFailure e) {
+        } catch (Refused | ContainerRuntimeException e) {
             return Optional.empty();
         }
     }
@@ -85,7 +85,7 @@ public final class DockerNetworks implements AutoCloseable {
         return new AttachedContainerWatcher(engine, label, changed);
     }
 
-    public List<Found> list() throws RuntimeFailure, InterruptedException {
+    public List<Found> list() throws ContainerRuntimeException, InterruptedException {
         try {
             return engine.call("list networks", ASK_LIMIT, docker -> {
                 boolean closes = closesBridges(version(docker));
@@ -117,7 +117,7 @@ public final class DockerNetworks implements AutoCloseable {
         return version.filter(spoken -> spoken.has(OPEN_BRIDGES)).isPresent();
     }
 
-    public void create(Wanted network) throws RuntimeFailure, InterruptedException {
+    public void create(Wanted network) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("create network " + network.name(), WORK_LIMIT, docker -> {
                 CreateNetworkCmd create = docker.createNetworkCmd().withName(network.name())
@@ -140,7 +140,7 @@ public final class DockerNetworks implements AutoCloseable {
     static Map<String, String> options(Wanted network, Optional<ApiVersion> version) {
         Map<String, String> options = new HashMap<>();
         options.put("com.docker.network.bridge.name", network.device());
-        options.put(PacketSize.OPTION, Integer.toString(network.mtu()));
+        options.put(Mtu.OPTION, Integer.toString(network.mtu()));
         if (closesBridges(version)) {
             options.put(MODE, "nat-unprotected");
         }
@@ -148,7 +148,7 @@ public final class DockerNetworks implements AutoCloseable {
     }
 
     /** Does nothing if it is gone; fails while containers are in it. */
-    public void remove(Found network) throws RuntimeFailure, InterruptedException {
+    public void remove(Found network) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("remove network " + network.name(), WORK_LIMIT,
                     docker -> docker.removeNetworkCmd(network.id()).exec());
@@ -159,8 +159,8 @@ public final class DockerNetworks implements AutoCloseable {
         }
     }
 
-    private static RuntimeFailure refused(String what, Refused e) {
-        return new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, what + ": " + e.reason(), e);
+    private static ContainerRuntimeException refused(String what, Refused e) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, what + ": " + e.reason(), e);
     }
 
     @Override

@@ -8,20 +8,20 @@ import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Health;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
-import dev.mure.agent.runtime.Readings;
+import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.RuntimeDescription;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.docker.engine.ContainerStats;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
@@ -33,7 +33,7 @@ import dev.mure.agent.runtime.docker.images.ImageInspector;
 import dev.mure.agent.runtime.docker.images.PulledImages;
 import dev.mure.agent.runtime.docker.images.RegistryAccess;
 import dev.mure.agent.runtime.docker.images.SharedPulls;
-import dev.mure.node.OwnLinks;
+import dev.mure.node.LocalSubnets;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
@@ -90,10 +90,10 @@ public final class DockerRuntime implements ContainerRuntime {
     private final ImageInspector inspector;
     private final EngineContainers containers;
     private final ContainerEvents events;
-    private final HealthWatch health;
+    private final HealthWatcher health;
     private final DockerFiles files;
     private final Optional<Supplier<Path>> nodeSocket;
-    private final FirstListening firstListening;
+    private final PortReadinessProbe firstListening;
     private final AtomicBoolean swarmNoted = new AtomicBoolean();
     /** Ids of containers that we told to end: whoever waits for that is not kept waiting for an explanation. */
     private final Set<String> stopped = ConcurrentHashMap.newKeySet();
@@ -132,53 +132,53 @@ public final class DockerRuntime implements ContainerRuntime {
 
     /** One that waits for registries as long as a test wants. */
     DockerRuntime(String address, DockerLogins logins, DockerFiles files, PulledImages pulled,
-            SharedPulls.Patience patience) {
-        this(address, logins, files, pulled, Optional.empty(), patience);
+            SharedPulls.Patience timeout) {
+        this(address, logins, files, pulled, Optional.empty(), timeout);
     }
 
     private DockerRuntime(String address, DockerLogins logins, DockerFiles files, PulledImages pulled,
-            Optional<Supplier<Path>> nodeSocket, SharedPulls.Patience patience) {
+            Optional<Supplier<Path>> nodeSocket, SharedPulls.Patience timeout) {
         this.address = address;
         this.nodeSocket = nodeSocket;
         this.files = files;
         this.pulled = pulled;
         this.engine = new EngineConnection(address);
-        this.firstListening = FirstListening.of(engine);
+        this.firstListening = PortReadinessProbe.of(engine);
         this.logins = logins;
         this.digests = new ImageDigests(engine);
         this.inspector = new ImageInspector(engine, digests, pulled);
-        this.containers = new EngineContainers(engine, logins, pulled, digests, files, patience);
+        this.containers = new EngineContainers(engine, logins, pulled, digests, files, timeout);
         this.events = new ContainerEvents(engine);
-        this.health = new HealthWatch(engine, events,
+        this.health = new HealthWatcher(engine, events,
                 container -> inspect(container).orElseThrow(() -> noSuchContainer(container)));
     }
 
     @Override
-    public RuntimeDescription describe() throws RuntimeFailure, InterruptedException {
+    public RuntimeDescription describe() throws ContainerRuntimeException, InterruptedException {
         try {
             Version version = engine.call("version", ASK_LIMIT, docker -> docker.versionCmd().exec());
             if (EngineSocket.isOfANode(version)) {
-                throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, address
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, address
                         + " is Mure itself, not a container engine: name the engine's socket with --docker-host");
             }
             Info info = engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec());
-            if (EngineMeans.hasOwnSwarm(info) && !swarmNoted.getAndSet(true)) {
+            if (EngineCapabilities.hasOwnSwarm(info) && !swarmNoted.getAndSet(true)) {
                 log.warn(
                         "The engine is in a swarm of Docker's too, whose services go on beside those of Mure."
                                 + " 'mure import' moves them over; then it can leave: docker --host {} swarm leave --force",
                         address);
             }
             return new RuntimeDescription("docker", Objects.requireNonNullElse(version.getVersion(), ""),
-                    files.limit(EngineMeans.of(info, engine.call("version", ASK_LIMIT, _ -> engine.version())), info),
-                    data(info), EngineMeans.isRootless(info), EngineMeans.resources(info),
-                    EngineMeans.swarmNodeId(info), EngineMeans.labels(info));
+                    files.limit(EngineCapabilities.of(info, engine.call("version", ASK_LIMIT, _ -> engine.version())), info),
+                    data(info), EngineCapabilities.isRootless(info), EngineCapabilities.resources(info),
+                    EngineCapabilities.swarmNodeId(info), EngineCapabilities.labels(info));
         } catch (Refused e) {
             throw EngineErrors.infrastructure(e);
         }
     }
 
     @Override
-    public void ping() throws RuntimeFailure, InterruptedException {
+    public void ping() throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("ping", ASK_LIMIT, docker -> docker.pingCmd().exec());
         } catch (Refused e) {
@@ -188,7 +188,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
     /** An engine behind TCP may be another machine's, and one behind a socket that of the machine around this container. */
     private List<Path> data(Info info) {
-        return address.startsWith("unix:") ? EngineData.folders(info) : List.of();
+        return address.startsWith("unix:") ? EngineDataDirectories.directories(info) : List.of();
     }
 
     @Override
@@ -197,40 +197,40 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Readings measure(List<ContainerRef> running, Duration limit) throws InterruptedException {
+    public UsageSample measure(List<ContainerRef> running, Duration limit) throws InterruptedException {
         return ContainerStats.read(engine, running, limit);
     }
 
     @Override
     public TaskAccess access() {
-        return new DockerAccess(engine, address);
+        return new DockerTaskAccess(engine, address);
     }
 
     @Override
-    public List<HeldContainer> inventory(NodeScope scope) throws RuntimeFailure, InterruptedException {
-        List<HeldContainer> held = list(ContainerLabels.scope(scope));
+    public List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
+        List<ExistingContainer> held = list(ContainerLabels.scope(scope));
         files.sweep(held);
         return held;
     }
 
     @Override
-    public List<NeighbourContainer> neighbours(NodeScope own) throws RuntimeFailure, InterruptedException {
+    public List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException, InterruptedException {
         return containers.ofOthers(own);
     }
 
     @Override
-    public void clear(NeighbourContainer container) throws RuntimeFailure, InterruptedException {
+    public void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
         containers.stopInItsTime(container.container().id());
         remove(container.container());
     }
 
     @Override
-    public List<String> volumes() throws RuntimeFailure, InterruptedException {
+    public List<String> volumes() throws ContainerRuntimeException, InterruptedException {
         return new EngineVolumes(engine).named();
     }
 
     @Override
-    public Optional<HeldContainer> find(NodeScope scope, String taskId) throws RuntimeFailure, InterruptedException {
+    public Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException, InterruptedException {
         return list(ContainerLabels.task(scope, taskId)).stream().findFirst();
     }
 
@@ -245,8 +245,8 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public HeldContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
-            throws RuntimeFailure, InterruptedException {
+    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+            throws ContainerRuntimeException, InterruptedException {
         files.write(request.taskId(), request.files());
         try {
             return containers.make(scope, nodeSocket
@@ -257,39 +257,39 @@ public final class DockerRuntime implements ContainerRuntime {
                 // Made by a call whose answer we did not live to see.
                 return find(scope, request.taskId()).orElseThrow(() -> EngineErrors.infrastructure(e));
             }
-            throw new RuntimeFailure(EngineErrors.ofCreate(e.status(), e.reason()), e.reason(), e);
+            throw new ContainerRuntimeException(EngineErrors.ofCreate(e.status(), e.reason()), e.reason(), e);
         }
     }
 
     @Override
     public Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         return digests.lookUp(RegistryAccess.to(ImageName.parse(image), login, logins), limit);
     }
 
     @Override
     public Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration limit)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         return inspector.describe(RegistryAccess.to(ImageName.parse(image), login, logins), limit);
     }
 
     @Override
     public Optional<ImageDetails> describeImageOf(ContainerRef container, Duration limit)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         return inspector.ofContainer(container.id(), limit);
     }
 
     @Override
-    public HeldContainer start(ContainerRef container, List<TaskFile> own, Attachments attachments)
-            throws RuntimeFailure, InterruptedException {
+    public ExistingContainer start(ContainerRef container, List<TaskFile> own, NetworkAttachments attachments)
+            throws ContainerRuntimeException, InterruptedException {
         files.write(container.taskId(), own);
         containers.start(container, attachments);
         return inspect(container).map(now -> now.held(container))
-                .orElseGet(() -> new HeldContainer(container, new ContainerState.Absent()));
+                .orElseGet(() -> new ExistingContainer(container, new ContainerState.Absent()));
     }
 
     @Override
-    public ContainerState await(ContainerRef container) throws RuntimeFailure, InterruptedException {
+    public ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
             JsonObject end =
                     engine.stream("wait " + container.id(), Method.POST, "/containers/" + container.id() + "/wait",
@@ -314,10 +314,10 @@ public final class DockerRuntime implements ContainerRuntime {
      * connections while it stops its containers.
      */
     private ContainerState explained(ContainerRef container, ContainerState exited)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         engine.requireOpen();
         Instant now = Instant.now();
-        ContainerState end = inspect(container).map(Inspection::state)
+        ContainerState end = inspect(container).map(ContainerInspection::state)
                 .filter(state -> !(state instanceof ContainerState.Running))
                 .orElse(exited);
         return end instanceof ContainerState.Exited
@@ -327,16 +327,16 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Optional<Health> awaitHealth(ContainerRef container, Health seen)
-            throws RuntimeFailure, InterruptedException {
+    public Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen)
+            throws ContainerRuntimeException, InterruptedException {
         return health.await(container, seen);
     }
 
     @Override
-    public boolean awaitRestart(ContainerRef container) throws RuntimeFailure, InterruptedException {
+    public boolean awaitRestart(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try (ContainerEvents.Subscription news = events.subscribe(container.id())) {
             while (true) {
-                Optional<Inspection> now = look(container);
+                Optional<ContainerInspection> now = look(container);
                 if (now.isEmpty() || now.get().isRunning()) {
                     return now.isPresent();
                 }
@@ -348,10 +348,10 @@ public final class DockerRuntime implements ContainerRuntime {
     /** On its node's own network others listen too. */
     @Override
     public Optional<OpenConnections> openConnections(ContainerRef container)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         return address.startsWith("unix:")
                 ? look(container).filter(found -> !found.isOnNodesNetwork())
-                        .map(Inspection::state)
+                        .map(ContainerInspection::state)
                         .filter(ContainerState.Running.class::isInstance)
                         .map(running -> ((ContainerState.Running) running).pid())
                         .map(pid -> new OpenConnections(Path.of("/proc", Long.toString(pid), "net"), _ -> true))
@@ -359,8 +359,8 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void stop(ContainerRef container, Duration grace) throws RuntimeFailure, InterruptedException {
-        int seconds = CreateRequest.wholeSeconds(grace);
+    public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
+        int seconds = ContainerCreateRequest.wholeSeconds(grace);
         stopped.add(container.id());
         try {
             engine.run("stop " + container.id(), Duration.ofSeconds(seconds).plus(STOP_EXTRA),
@@ -373,14 +373,14 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void remove(ContainerRef container) throws RuntimeFailure, InterruptedException {
+    public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         containers.remove(container.id());
         stopped.remove(container.id());
         files.delete(container.taskId());
     }
 
     @Override
-    public void deleteVolume(String name) throws RuntimeFailure, InterruptedException {
+    public void deleteVolume(String name) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("delete volume " + name, WORK_LIMIT, docker -> docker.removeVolumeCmd(name).exec());
         } catch (Refused e) {
@@ -391,11 +391,11 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public List<String> logs(ContainerRef container, int lines) throws RuntimeFailure, InterruptedException {
+    public List<String> logs(ContainerRef container, int lines) throws ContainerRuntimeException, InterruptedException {
         try {
             return engine.stream("logs " + container.id(), Method.GET,
                     "/containers/" + container.id() + "/logs?stdout=1&stderr=1&tail=" + lines,
-                    response -> LogFrames.lines(response.getBody()));
+                    response -> LogFrameDecoder.lines(response.getBody()));
         } catch (Refused e) {
             throw e.status() == NOT_FOUND ? EngineErrors.noSuchContainer(e) : EngineErrors.infrastructure(e);
         }
@@ -403,21 +403,21 @@ public final class DockerRuntime implements ContainerRuntime {
 
     /** An engine may be in a virtual machine although its socket is here; then somebody in the LAN may have that address. */
     private static boolean isOnThisMachine(InetAddress address) {
-        return !(address instanceof Inet4Address) || OwnLinks.of(address).isPresent();
+        return !(address instanceof Inet4Address) || LocalSubnets.of(address).isPresent();
     }
 
     /** Containers of an engine on another machine have addresses that mean something else here, if anything. */
     @Override
     public Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         if (!address.startsWith("unix:")) {
             return Optional.empty();
         }
-        Optional<Inspection> found = look(container);
+        Optional<ContainerInspection> found = look(container);
         try {
             return containers.areOfRootlessEngine()
                     ? found.flatMap(now -> now.ownPort(protocol, port))
-                    : found.flatMap(Inspection::address)
+                    : found.flatMap(ContainerInspection::address)
                             .map(InetAddress::ofLiteral)
                             .filter(DockerRuntime::isOnThisMachine)
                             .map(own -> new InetSocketAddress(own, port));
@@ -433,11 +433,11 @@ public final class DockerRuntime implements ContainerRuntime {
         files.close();
     }
 
-    private List<HeldContainer> list(Map<String, String> labels) throws RuntimeFailure, InterruptedException {
+    private List<ExistingContainer> list(Map<String, String> labels) throws ContainerRuntimeException, InterruptedException {
         try {
             List<Container> found = engine.call("list containers", ASK_LIMIT,
                     docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(labels).exec());
-            List<HeldContainer> held = new ArrayList<>();
+            List<ExistingContainer> held = new ArrayList<>();
             for (Container container : found) {
                 String taskId = container.getLabels().getOrDefault(ContainerLabels.TASK, "");
                 ContainerRef ref = new ContainerRef(taskId, container.getId());
@@ -450,18 +450,18 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     /** Empty when it is gone. */
-    private Optional<Inspection> inspect(ContainerRef container) throws RuntimeFailure, InterruptedException {
-        Optional<Inspection> found = look(container);
-        return found.isPresent() && endedWithEngine(found.get()) ? found.map(Inspection::endedWithEngine) : found;
+    private Optional<ContainerInspection> inspect(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        Optional<ContainerInspection> found = look(container);
+        return found.isPresent() && endedWithEngine(found.get()) ? found.map(ContainerInspection::endedWithEngine) : found;
     }
 
     /** The same without asking why it ended. */
-    private Optional<Inspection> look(ContainerRef container) throws RuntimeFailure, InterruptedException {
+    private Optional<ContainerInspection> look(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
             InspectContainerResponse found = engine.call("inspect " + container.id(), ASK_LIMIT,
                     docker -> docker.inspectContainerCmd(container.id()).exec());
             boolean here = address.startsWith("unix:");
-            return Optional.of(Inspection.of(found, here && firstListening.isAwaited(found, Instant.now()),
+            return Optional.of(ContainerInspection.of(found, here && firstListening.isAwaited(found, Instant.now()),
                     here && containers.areOfRootlessEngine()));
         } catch (Refused e) {
             if (e.status() == NOT_FOUND) {
@@ -471,13 +471,13 @@ public final class DockerRuntime implements ContainerRuntime {
         }
     }
 
-    private boolean endedWithEngine(Inspection found) throws RuntimeFailure, InterruptedException {
-        return found.finishedAt().isPresent() && EngineRun.of(engine, ASK_LIMIT)
+    private boolean endedWithEngine(ContainerInspection found) throws ContainerRuntimeException, InterruptedException {
+        return found.finishedAt().isPresent() && EngineInstance.of(engine, ASK_LIMIT)
                 .filter(run -> run.beganAfter(found.finishedAt().get(), Instant.now()))
                 .isPresent();
     }
 
-    private static RuntimeFailure noSuchContainer(ContainerRef container) {
-        return new RuntimeFailure(RuntimeFailure.Kind.NO_SUCH_CONTAINER, "No such container: " + container.id());
+    private static ContainerRuntimeException noSuchContainer(ContainerRef container) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER, "No such container: " + container.id());
     }
 }

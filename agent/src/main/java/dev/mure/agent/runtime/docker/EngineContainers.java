@@ -5,15 +5,15 @@ import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerConfig;
 import com.github.dockerjava.api.model.ContainerMount;
 import com.github.dockerjava.api.model.LogConfig;
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Health;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
@@ -63,19 +63,19 @@ final class EngineContainers {
     private final SharedPulls pulls;
     private final DockerFiles files;
     private final Semaphore work = new Semaphore(MAX_WORK, true);
-    private volatile LogLimit logLimit = LogLimit.UNKNOWN;
+    private volatile LogRotation logLimit = LogRotation.UNKNOWN;
     private volatile Rootless rootless = new Rootless(-1, false);
 
     /** Whether the engine is. Another one may have taken its place since it was out of reach. */
     private record Rootless(int losses, boolean is) {}
 
     EngineContainers(EngineConnection engine, DockerLogins logins, PulledImages pulled, ImageDigests digests,
-            DockerFiles files, SharedPulls.Patience patience) {
+            DockerFiles files, SharedPulls.Patience timeout) {
         this.engine = engine;
         this.logins = logins;
         this.pulled = pulled;
         this.digests = digests;
-        this.pulls = new SharedPulls(new ImagePuller(engine, PULL_PROGRESS_LIMIT)::pull, patience);
+        this.pulls = new SharedPulls(new ImagePuller(engine, PULL_PROGRESS_LIMIT)::pull, timeout);
         this.files = files;
     }
 
@@ -85,8 +85,8 @@ final class EngineContainers {
      * @param registryTrouble
      *            told why its image's registry gives nothing at the moment
      */
-    HeldContainer make(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
-            throws Refused, RuntimeFailure, InterruptedException {
+    ExistingContainer make(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+            throws Refused, ContainerRuntimeException, InterruptedException {
         requireKnown(request);
         new EngineVolumes(engine).requireAsWanted(request);
         ImageName named = ImageName.parse(request.spec().getImage());
@@ -100,21 +100,21 @@ final class EngineContainers {
             id = createUnlessImageIsMissing(image, scope, request);
         }
         ContainerRef made = new ContainerRef(request.taskId(), id.orElseThrow(() -> noSuchImage(image)));
-        return new HeldContainer(made, new ContainerState.Created(), new Health.None(), image.digest(), List.of());
+        return new ExistingContainer(made, new ContainerState.Created(), new ContainerHealth.None(), image.digest(), List.of());
     }
 
     /** Whether the engine is. Then its containers have addresses that mean something else on this machine, if anything. */
-    boolean areOfRootlessEngine() throws Refused, RuntimeFailure, InterruptedException {
+    boolean areOfRootlessEngine() throws Refused, ContainerRuntimeException, InterruptedException {
         int losses = engine.losses();
         if (rootless.losses != losses) {
             rootless = new Rootless(losses,
-                    EngineMeans.isRootless(engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec())));
+                    EngineCapabilities.isRootless(engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec())));
         }
         return rootless.is;
     }
 
     /** Starts it unless it runs. */
-    void start(ContainerRef container, Attachments attachments) throws RuntimeFailure, InterruptedException {
+    void start(ContainerRef container, NetworkAttachments attachments) throws ContainerRuntimeException, InterruptedException {
         work.acquire();
         try {
             ContainerNetworks.connectFurther(engine, container, attachments);
@@ -130,7 +130,7 @@ final class EngineContainers {
     }
 
     /** Those of other nodes of the cluster. */
-    List<NeighbourContainer> ofOthers(NodeScope own) throws RuntimeFailure, InterruptedException {
+    List<NeighbourContainer> ofOthers(NodeScope own) throws ContainerRuntimeException, InterruptedException {
         try {
             return engine.call("list containers of others", ASK_LIMIT, docker -> docker.listContainersCmd()
                     .withShowAll(true)
@@ -161,7 +161,7 @@ final class EngineContainers {
     }
 
     /** With the grace that it was made with. */
-    void stopInItsTime(String id) throws RuntimeFailure, InterruptedException {
+    void stopInItsTime(String id) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("stop " + id, LONGEST_GRACE, docker -> docker.stopContainerCmd(id).exec());
         } catch (Refused e) {
@@ -172,7 +172,7 @@ final class EngineContainers {
     }
 
     /** Removes it, if it is there, with the volumes that have no name. */
-    void remove(String id) throws RuntimeFailure, InterruptedException {
+    void remove(String id) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("remove " + id, WORK_LIMIT,
                     docker -> docker.removeContainerCmd(id).withForce(true).withRemoveVolumes(true).exec());
@@ -184,7 +184,7 @@ final class EngineContainers {
     }
 
     private Optional<String> createUnlessImageIsMissing(ImageName image, NodeScope scope, ContainerRequest request)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         work.acquire();
         try {
             return Optional.of(create(image, scope, request));
@@ -198,16 +198,16 @@ final class EngineContainers {
         }
     }
 
-    /** The first one after the engine was out of reach may have to be made twice: see {@link LogLimit}. */
+    /** The first one after the engine was out of reach may have to be made twice: see {@link LogRotation}. */
     private String create(ImageName image, NodeScope scope, ContainerRequest request)
-            throws Refused, RuntimeFailure, InterruptedException {
-        LogLimit known = logLimit;
+            throws Refused, ContainerRuntimeException, InterruptedException {
+        LogRotation known = logLimit;
         int losses = engine.losses();
         if (known.losses() == losses) {
             return create(image, scope, request, known.config());
         }
         String first = create(image, scope, request, Optional.empty());
-        LogLimit found = LogLimit.of(losses, engine.call("inspect " + first, ASK_LIMIT,
+        LogRotation found = LogRotation.of(losses, engine.call("inspect " + first, ASK_LIMIT,
                 docker -> docker.inspectContainerCmd(first).exec().getHostConfig().getLogConfig()));
         if (!request.task().hasLogDriver()) { // One with a wish of its own says nothing of others.
             logLimit = found;
@@ -220,25 +220,25 @@ final class EngineContainers {
     }
 
     private String create(ImageName image, NodeScope scope, ContainerRequest request, Optional<LogConfig> log)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         Optional<ContainerConfig> config = DockerFiles.haveVariables(request)
                 ? engine.call("inspect image " + image.reference(), ASK_LIMIT,
                         docker -> Optional.ofNullable(docker.inspectImageCmd(image.reference()).exec().getConfig()))
                 : Optional.empty();
         UnaryOperator<CreateContainerCmd> addition = files.addition(request, config);
         boolean ofRootlessEngine = areOfRootlessEngine();
-        return engine.call("create " + request.name(), WORK_LIMIT, docker -> addition.apply(CreateRequest
+        return engine.call("create " + request.name(), WORK_LIMIT, docker -> addition.apply(ContainerCreateRequest
                 .fill(docker.createContainerCmd(image.reference()), scope, request, log, ofRootlessEngine)).exec()
                 .getId());
     }
 
     /** Managers know what the engine can't do; but it may be an older one since they were told. */
-    private void requireKnown(ContainerRequest request) throws Refused, RuntimeFailure, InterruptedException {
+    private void requireKnown(ContainerRequest request) throws Refused, ContainerRuntimeException, InterruptedException {
         if (request.spec().getMountsCount() > 0) {
             Optional<ApiVersion> version = engine.call("version", ASK_LIMIT, _ -> engine.version());
             Optional<String> unknown = EngineMounts.firstUnsupported(version, request.spec());
             if (unknown.isPresent()) {
-                throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, unknown.get()
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, unknown.get()
                         + " is not known to this container engine (API "
                         + version.map(ApiVersion::toString).orElse("unknown") + "): it would pass over it");
             }
@@ -250,7 +250,7 @@ final class EngineContainers {
      * digest belong together whatever becomes of the tag.
      */
     private ImageName exactly(ImageName image, Optional<StoredLogin> login, Consumer<String> registryTrouble)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         if (image.digest().isPresent()) {
             return image;
         }
@@ -263,16 +263,16 @@ final class EngineContainers {
         return present.orElseThrow(() -> noSuchImage(image));
     }
 
-    private static RuntimeFailure startFailure(Refused e) {
+    private static ContainerRuntimeException startFailure(Refused e) {
         if (EngineErrors.isMissingContainer(e.status(), e.reason())) {
             return EngineErrors.noSuchContainer(e);
         }
-        return new RuntimeFailure(EngineErrors.isMissingNetwork(e.status(), e.reason())
-                ? RuntimeFailure.Kind.NO_SUCH_NETWORK
+        return new ContainerRuntimeException(EngineErrors.isMissingNetwork(e.status(), e.reason())
+                ? ContainerRuntimeException.Kind.NO_SUCH_NETWORK
                 : EngineErrors.ofStart(e.status(), e.reason()), "starting container failed: " + e.reason(), e);
     }
 
-    private static RuntimeFailure noSuchImage(ImageName image) {
-        return new RuntimeFailure(RuntimeFailure.Kind.IMAGE, "No such image: " + image.reference());
+    private static ContainerRuntimeException noSuchImage(ImageName image) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: " + image.reference());
     }
 }

@@ -2,7 +2,7 @@ package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.InspectVolumeResponse;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
@@ -36,7 +36,7 @@ record EngineVolumes(EngineConnection engine) {
      * Refuses a volume that is there with another driver or other options than a task wants: the engine would pass over them without a word.
      * A task that says none takes what there is, and so does one whose revision has been here with it, as those of older agents may have.
      */
-    void requireAsWanted(ContainerRequest request) throws RuntimeFailure, InterruptedException {
+    void requireAsWanted(ContainerRequest request) throws ContainerRuntimeException, InterruptedException {
         for (Mount mount : request.spec().getMountsList()) {
             VolumeDriver wanted = mount.getVolumeOptions().getDriverConfig();
             if (mount.getType() != Mount.Type.VOLUME || mount.getSource().isEmpty()
@@ -47,7 +47,7 @@ record EngineVolumes(EngineConnection engine) {
             if (there.isPresent()) {
                 Optional<String> difference = difference(wanted, there.get());
                 if (difference.isPresent() && !wasUsedBy(request, mount.getSource())) {
-                    throw new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, "volume " + mount.getSource()
+                    throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "volume " + mount.getSource()
                             + " is there with " + difference.get() + ": give the new one another name");
                 }
             }
@@ -79,7 +79,7 @@ record EngineVolumes(EngineConnection engine) {
         return rest.isEmpty() ? "no more options" : rest;
     }
 
-    private Optional<InspectVolumeResponse> find(String name) throws RuntimeFailure, InterruptedException {
+    private Optional<InspectVolumeResponse> find(String name) throws ContainerRuntimeException, InterruptedException {
         try {
             return Optional.of(engine.call("inspect volume " + name, ASK_LIMIT,
                     docker -> docker.inspectVolumeCmd(name).exec()));
@@ -91,7 +91,7 @@ record EngineVolumes(EngineConnection engine) {
         }
     }
 
-    private boolean wasUsedBy(ContainerRequest request, String volume) throws RuntimeFailure, InterruptedException {
+    private boolean wasUsedBy(ContainerRequest request, String volume) throws ContainerRuntimeException, InterruptedException {
         try {
             return engine.call("list containers with " + volume, ASK_LIMIT, docker -> docker.listContainersCmd()
                     .withShowAll(true)
@@ -105,7 +105,7 @@ record EngineVolumes(EngineConnection engine) {
     }
 
     /** The names that somebody gave. */
-    List<String> named() throws RuntimeFailure, InterruptedException {
+    List<String> named() throws ContainerRuntimeException, InterruptedException {
         try {
             List<InspectVolumeResponse> all = engine.call("list volumes", ASK_LIMIT,
                     docker -> docker.listVolumesCmd().exec().getVolumes());

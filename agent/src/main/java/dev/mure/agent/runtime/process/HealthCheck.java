@@ -1,7 +1,7 @@
 package dev.mure.agent.runtime.process;
 
 import com.google.protobuf.Duration;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.HealthConfig;
 import java.util.List;
 import java.util.stream.Stream;
@@ -32,13 +32,13 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
     /**
      * The image's check with what the spec says instead.
      *
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             APPLICATION or IMAGE, whose the test is, when that is none
      */
-    static HealthCheck of(HealthConfig spec, ImageConfig.Healthcheck image) throws RuntimeFailure {
+    static HealthCheck of(HealthConfig spec, ImageConfig.Healthcheck image) throws ContainerRuntimeException {
         List<String> test = spec.getTestCount() > 0
-                ? command(spec.getTestList(), RuntimeFailure.Kind.APPLICATION)
-                : command(image.test(), RuntimeFailure.Kind.IMAGE);
+                ? command(spec.getTestList(), ContainerRuntimeException.Kind.APPLICATION)
+                : command(image.test(), ContainerRuntimeException.Kind.IMAGE);
         if (test.isEmpty()) {
             return NONE;
         }
@@ -53,7 +53,7 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
         return test.isEmpty();
     }
 
-    private static List<String> command(List<String> test, RuntimeFailure.Kind whose) throws RuntimeFailure {
+    private static List<String> command(List<String> test, ContainerRuntimeException.Kind whose) throws ContainerRuntimeException {
         String kind = test.isEmpty() ? "NONE" : test.getFirst();
         List<String> rest = test.isEmpty() ? List.of() : test.subList(1, test.size());
         if (kind.equals("NONE")) {
@@ -65,7 +65,7 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
         if (kind.equals("CMD-SHELL") && !rest.isEmpty()) {
             return Stream.concat(Stream.of("/bin/sh", "-c"), rest.stream()).toList();
         }
-        throw new RuntimeFailure(whose, "Invalid health check " + test
+        throw new ContainerRuntimeException(whose, "Invalid health check " + test
                 + " (expected: NONE, CMD and a command, or CMD-SHELL and one line)");
     }
 

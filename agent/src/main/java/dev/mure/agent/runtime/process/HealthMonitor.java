@@ -1,8 +1,8 @@
 package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Health;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,11 +20,11 @@ final class HealthMonitor {
 
     private static final int OUTPUT_LINES = 20;
 
-    private final TaskFolder folder;
+    private final TaskDirectory directory;
     private final ProcessPlan plan;
     private final List<String> detached;
 
-    private volatile HealthProgress progress;
+    private volatile HealthCheckState progress;
     // Only the waiting thread.
     private long dueNanos;
 
@@ -34,24 +34,24 @@ final class HealthMonitor {
      * @param detached
      *            the beginning of a command line that runs the rest in a session of its own
      */
-    HealthMonitor(TaskFolder folder, ProcessPlan plan, List<String> detached) throws IOException {
-        this.folder = folder;
+    HealthMonitor(TaskDirectory directory, ProcessPlan plan, List<String> detached) throws IOException {
+        this.directory = directory;
         this.plan = plan;
         this.detached = detached;
-        this.progress = new HealthProgress(folder.health(plan.health()), 0);
+        this.progress = new HealthCheckState(directory.health(plan.health()), 0);
         // Also by a restarted agent: what is overdue is done at once.
-        long age = folder.ageNanos();
+        long age = directory.ageNanos();
         this.dueNanos = System.nanoTime() + Math.max(0, progress.pause(age, plan.health()) - age);
     }
 
-    Health health() {
+    ContainerHealth health() {
         return progress.health();
     }
 
     /** Checks until the outcome is another one; empty when the task does not run. */
-    Optional<Health> await(Health seen) throws IOException, InterruptedException {
-        while (folder.state() instanceof ContainerState.Running) {
-            Health now = progress.health();
+    Optional<ContainerHealth> await(ContainerHealth seen) throws IOException, InterruptedException {
+        while (directory.state() instanceof ContainerState.Running) {
+            ContainerHealth now = progress.health();
             if (!now.equals(seen)) {
                 return Optional.of(now);
             }
@@ -62,26 +62,26 @@ final class HealthMonitor {
     }
 
     private void check() throws IOException, InterruptedException {
-        long age = folder.ageNanos();
-        CheckResult result = run();
+        long age = directory.ageNanos();
+        HealthCheckResult result = run();
         // A check that failed because the task has just ended says nothing.
-        if (!(folder.state() instanceof ContainerState.Running)) {
+        if (!(directory.state() instanceof ContainerState.Running)) {
             return;
         }
         progress = progress.after(result, age, plan.health());
-        folder.note(progress.health());
-        dueNanos = System.nanoTime() + progress.pause(folder.ageNanos(), plan.health());
+        directory.note(progress.health());
+        dueNanos = System.nanoTime() + progress.pause(directory.ageNanos(), plan.health());
         log.debug("Task {}: check {} -> {}", plan.taskId(), result, progress);
     }
 
     /** In the task's environment and folder, as everything else that the task does. */
-    private CheckResult run() throws IOException, InterruptedException {
-        OutputLog output = folder.checkOutput();
+    private HealthCheckResult run() throws IOException, InterruptedException {
+        OutputLog output = directory.checkOutput();
         List<String> command = new ArrayList<>(detached);
         try {
             command.add(plan.program(plan.health().test()).toString());
-        } catch (RuntimeFailure e) {
-            return new CheckResult(false, e.reason());
+        } catch (ContainerRuntimeException e) {
+            return new HealthCheckResult(false, e.reason());
         }
         command.addAll(plan.health().test().subList(1, plan.health().test().size()));
         ProcessBuilder builder = new ProcessBuilder(command).directory(plan.folder().toFile())
@@ -93,9 +93,9 @@ final class HealthMonitor {
         Process process = builder.start();
         try {
             if (process.waitFor(plan.health().timeout(), TimeUnit.NANOSECONDS)) {
-                return new CheckResult(process.exitValue() == 0, String.join("\n", output.tail(OUTPUT_LINES)));
+                return new HealthCheckResult(process.exitValue() == 0, String.join("\n", output.tail(OUTPUT_LINES)));
             }
-            return new CheckResult(false, "Health check exceeded timeout ("
+            return new HealthCheckResult(false, "Health check exceeded timeout ("
                     + Duration.ofNanos(plan.health().timeout()).toMillis() + " ms)");
         } finally {
             if (process.isAlive()) {

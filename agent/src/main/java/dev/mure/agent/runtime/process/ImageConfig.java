@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.annotations.SerializedName;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -34,13 +34,13 @@ record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<
 
     private static final String FILE = "image.json";
 
-    static ImageConfig load(Path images, String reference) throws RuntimeFailure {
-        Path folder = ImageFolderName.parse(reference).in(images).toAbsolutePath().normalize();
-        Path file = folder.resolve(FILE);
+    static ImageConfig load(Path images, String reference) throws ContainerRuntimeException {
+        Path directory = ImageDirectoryName.parse(reference).in(images).toAbsolutePath().normalize();
+        Path file = directory.resolve(FILE);
         try {
-            return parse(folder, TextFile.read(file));
+            return parse(directory, TextFile.read(file));
         } catch (NoSuchFileException e) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.IMAGE, "No such image: " + reference, e);
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: " + reference, e);
         } catch (IOException e) {
             throw broken(reference, file, "can't be read: " + e.getMessage());
         } catch (JsonParseException | IllegalStateException e) {
@@ -48,7 +48,7 @@ record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<
         }
     }
 
-    private static ImageConfig parse(Path folder, String json) {
+    private static ImageConfig parse(Path directory, String json) {
         JsonObject top = JsonParser.parseString(json).getAsJsonObject();
         JsonElement below = top.get("config");
         Fields fields = new Gson().fromJson(below != null && below.isJsonObject() ? below : top, Fields.class);
@@ -58,13 +58,13 @@ record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<
                 throw new JsonParseException("a list in it has a null");
             }
         }
-        return new ImageConfig(folder, orEmpty(fields.entrypoint), orEmpty(fields.cmd), orEmpty(fields.env),
+        return new ImageConfig(directory, orEmpty(fields.entrypoint), orEmpty(fields.cmd), orEmpty(fields.env),
                 orEmpty(fields.workingDir), orEmpty(fields.stopSignal),
                 fields.healthcheck == null ? Healthcheck.NONE : fields.healthcheck);
     }
 
-    private static RuntimeFailure broken(String reference, Path file, String what) {
-        return new RuntimeFailure(RuntimeFailure.Kind.IMAGE, "image " + reference + ": " + file + " " + what);
+    private static ContainerRuntimeException broken(String reference, Path file, String what) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "image " + reference + ": " + file + " " + what);
     }
 
     private static List<String> orEmpty(@Nullable List<String> list) {

@@ -1,6 +1,6 @@
 package dev.mure.agent.runtime.process;
 
-import dev.mure.agent.runtime.OutputLimit;
+import dev.mure.agent.runtime.LogRetention;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -39,14 +39,14 @@ record OutputLog(Path file) {
 
     /** Moves the newest of what was written to a second file when it is too long. What is written during that moment may be lost. */
     void cut() throws IOException {
-        if (!Files.exists(file) || Files.size(file) <= OutputLimit.FILE_BYTES) {
+        if (!Files.exists(file) || Files.size(file) <= LogRetention.FILE_BYTES) {
             return;
         }
         try (FileChannel from = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
                 FileChannel to = FileChannel.open(older(),
                         StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
             long end = from.size();
-            long position = end - OutputLimit.FILE_BYTES;
+            long position = end - LogRetention.FILE_BYTES;
             while (position < end) {
                 position += from.transferTo(position, end - position, to);
             }

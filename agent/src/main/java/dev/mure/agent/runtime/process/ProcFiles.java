@@ -1,6 +1,6 @@
 package dev.mure.agent.runtime.process;
 
-import dev.mure.agent.runtime.ProcessVariables;
+import dev.mure.agent.runtime.ProcessEnvironment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +62,7 @@ final class ProcFiles {
         return counted().stream()
                 .filter(process -> process.session() == session)
                 .map(Counted::pid)
-                .filter(pid -> ProcessVariables.of(PROC.resolve(Long.toString(pid)))
+                .filter(pid -> ProcessEnvironment.of(PROC.resolve(Long.toString(pid)))
                         .contains(TASK_ID_VARIABLE + "=" + taskId))
                 .toList();
     }

@@ -2,7 +2,7 @@ package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.IngressPort;
 import java.nio.file.Files;
@@ -40,18 +40,18 @@ import org.jspecify.annotations.Nullable;
 record ProcessPlan(String clusterId, String nodeId, String taskId, String serviceName, long revision, int slot,
         String image,
         List<String> command, Map<String, String> environment, String directory, String stopSignal,
-        HealthCheck health, List<OwnPort> ports, Map<Integer, Integer> endpoints,
+        HealthCheck health, List<DirectPort> ports, Map<Integer, Integer> endpoints,
         List<String> limits) {
 
     static final String NODE_ID = "MURE_NODE_ID";
-    static final String TASK_FOLDER = "MURE_TASK_DIR";
+    static final String TASK_DIRECTORY = "MURE_TASK_DIR";
 
     private static final Pattern SIGNAL = Pattern.compile("(?:SIG)?([A-Z][A-Z0-9+-]{1,10}|[1-9][0-9]?)");
 
     /** Plans of agents that knew neither checks nor ports lack the last four. */
     ProcessPlan(String clusterId, String nodeId, String taskId, String serviceName, long revision, int slot,
             String image, List<String> command, Map<String, String> environment, String directory, String stopSignal,
-            @Nullable HealthCheck health, @Nullable List<OwnPort> ports,
+            @Nullable HealthCheck health, @Nullable List<DirectPort> ports,
             @Nullable Map<Integer, Integer> endpoints, @Nullable List<String> limits) {
         this.clusterId = clusterId;
         this.nodeId = nodeId;
@@ -71,11 +71,11 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
     }
 
     /** @param free finds a port that nobody listens on */
-    static ProcessPlan of(NodeScope scope, ContainerRequest request, ImageConfig image, Path taskFolder,
-            IntSupplier free) throws RuntimeFailure {
+    static ProcessPlan of(NodeScope scope, ContainerRequest request, ImageConfig image, Path taskDirectory,
+            IntSupplier free) throws ContainerRuntimeException {
         ContainerSpec spec = request.spec();
         if (!spec.getUser().isEmpty() && !spec.getUser().equals(System.getProperty("user.name"))) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, "user " + spec.getUser()
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "user " + spec.getUser()
                     + ": the process runtime runs tasks as the agent's own user, " + System.getProperty("user.name"));
         }
         Map<String, String> asked = new LinkedHashMap<>();
@@ -85,12 +85,12 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
                         free);
         return new ProcessPlan(scope.clusterId(), scope.nodeId(), request.taskId(), request.serviceName(),
                 request.revision(), request.slot(), spec.getImage(), command(spec, image),
-                environment(scope, request, image, taskFolder, endpoints.variables()), directory(spec, image),
+                environment(scope, request, image, taskDirectory, endpoints.variables()), directory(spec, image),
                 stopSignal(spec, image),
                 HealthCheck.of(spec.getHealth(), image.healthcheck()),
                 // Which one a program chose for itself only it knows.
                 request.task().getPortsList().stream().filter(port -> port.getPublishedPort() != 0)
-                        .map(OwnPort::of)
+                        .map(DirectPort::of)
                         .toList(),
                 endpoints.own(), List.of());
     }
@@ -135,10 +135,10 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
     /**
      * The file of a command's program, looked up in the task's own PATH.
      *
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             APPLICATION, in the words of a container engine, when there is nothing that could be started
      */
-    Path program(List<String> words) throws RuntimeFailure {
+    Path program(List<String> words) throws ContainerRuntimeException {
         String name = words.getFirst();
         if (!Files.isDirectory(folder())) {
             throw refused("chdir to cwd (\"" + directory + "\"): no such directory");
@@ -153,8 +153,8 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
             }
             return file;
         }
-        for (String folder : environment.getOrDefault("PATH", "").split(":", -1)) {
-            Path file = folder().resolve(folder).resolve(name);
+        for (String directory : environment.getOrDefault("PATH", "").split(":", -1)) {
+            Path file = folder().resolve(directory).resolve(name);
             if (isProgram(file)) {
                 return file;
             }
@@ -166,12 +166,12 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         return Files.isRegularFile(file) && Files.isExecutable(file);
     }
 
-    private static RuntimeFailure refused(String why) {
-        return new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, why);
+    private static ContainerRuntimeException refused(String why) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, why);
     }
 
     /** As Docker does it: an own command takes the place of entrypoint and arguments, own arguments only of the latter. */
-    private static List<String> command(ContainerSpec spec, ImageConfig image) throws RuntimeFailure {
+    private static List<String> command(ContainerSpec spec, ImageConfig image) throws ContainerRuntimeException {
         List<String> command = new ArrayList<>();
         if (spec.getCommandCount() > 0) {
             command.addAll(spec.getCommandList());
@@ -181,22 +181,22 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
             command.addAll(spec.getArgsCount() > 0 ? spec.getArgsList() : image.cmd());
         }
         if (command.isEmpty() || command.getFirst().isEmpty()) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, "No command specified");
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "No command specified");
         }
         return List.copyOf(command);
     }
 
     private static Map<String, String> environment(NodeScope scope, ContainerRequest request, ImageConfig image,
-            Path taskFolder, Map<String, String> ports) {
+            Path taskDirectory, Map<String, String> ports) {
         Map<String, String> environment = new LinkedHashMap<>();
         environment.put("PATH", SystemPrograms.PATH);
-        environment.put("HOME", taskFolder.toString());
+        environment.put("HOME", taskDirectory.toString());
         if (!request.spec().getHostname().isEmpty()) {
             environment.put("HOSTNAME", request.spec().getHostname());
         }
         environment.put(NODE_ID, scope.nodeId());
         environment.put("MURE_SERVICE_NAME", request.serviceName());
-        environment.put(TASK_FOLDER, taskFolder.toString());
+        environment.put(TASK_DIRECTORY, taskDirectory.toString());
         environment.put("MURE_TASK_SLOT", Integer.toString(request.slot()));
         putAll(environment, image.env());
         environment.putAll(ports);
@@ -222,14 +222,14 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         return image.folder().resolve(wanted).normalize().toString();
     }
 
-    private static String stopSignal(ContainerSpec spec, ImageConfig image) throws RuntimeFailure {
+    private static String stopSignal(ContainerSpec spec, ImageConfig image) throws ContainerRuntimeException {
         String wanted = spec.getStopSignal().isEmpty() ? image.stopSignal() : spec.getStopSignal();
         if (wanted.isEmpty()) {
             return "TERM";
         }
         var matcher = SIGNAL.matcher(wanted.toUpperCase(Locale.ROOT));
         if (!matcher.matches()) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, "Invalid signal: " + wanted);
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "Invalid signal: " + wanted);
         }
         return matcher.group(1);
     }

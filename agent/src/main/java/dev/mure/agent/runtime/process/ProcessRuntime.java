@@ -1,20 +1,20 @@
 package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.files.TaskFolders;
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.files.TaskFileMounts;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Health;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
-import dev.mure.agent.runtime.Readings;
+import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.RuntimeDescription;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.SpecSupport;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.node.Deadline;
@@ -66,14 +66,14 @@ public final class ProcessRuntime implements ContainerRuntime {
     private static final Duration NEIGHBOUR_GRACE = Duration.ofSeconds(10);
 
     private final Path images;
-    private final Path folders;
+    private final Path directories;
     private final Shim shim;
     private final String version;
     /** The beginning of a command line that runs the rest in a session of its own, as if nobody had started us. */
     private final List<String> detached;
-    private final Optional<TaskFolders> memory;
+    private final Optional<TaskFileMounts> memory;
     private final TaskOutputs logs;
-    private final TaskPorts ports = new TaskPorts();
+    private final PortAllocator ports = new PortAllocator();
     private final KernelLimits limits = KernelLimits.ofSystem();
     /** By task: the shims that this agent started. */
     private final ConcurrentHashMap<String, Process> children = new ConcurrentHashMap<>();
@@ -85,13 +85,13 @@ public final class ProcessRuntime implements ContainerRuntime {
      *
      * @param images
      *            the folder of the images
-     * @param folders
+     * @param directories
      *            where the tasks' folders are; one runtime at a time may use it
      * @param version
      *            Mure's own
      */
-    public ProcessRuntime(Path images, Path folders, String version) throws IOException {
-        this(images, folders, version, Optional.empty());
+    public ProcessRuntime(Path images, Path directories, String version) throws IOException {
+        this(images, directories, version, Optional.empty());
     }
 
     /**
@@ -100,16 +100,16 @@ public final class ProcessRuntime implements ContainerRuntime {
      * @param memory
      *            without it tasks that have some are refused
      */
-    public ProcessRuntime(Path images, Path folders, String version, Optional<TaskFolders> memory) throws IOException {
+    public ProcessRuntime(Path images, Path directories, String version, Optional<TaskFileMounts> memory) throws IOException {
         this.memory = memory;
         this.images = images.toAbsolutePath();
-        this.folders = folders.toAbsolutePath();
+        this.directories = directories.toAbsolutePath();
         this.version = version;
         this.detached = SystemPrograms.detached();
-        Files.createDirectories(this.folders);
-        this.shim = Shim.in(this.folders, detached);
+        Files.createDirectories(this.directories);
+        this.shim = Shim.in(this.directories, detached);
         deleteUnfinished();
-        this.logs = TaskOutputs.keep(this.folders);
+        this.logs = TaskOutputs.keep(this.directories);
     }
 
     @Override
@@ -120,35 +120,35 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Readings measure(List<ContainerRef> containers, Duration limit) {
+    public UsageSample measure(List<ContainerRef> containers, Duration limit) {
         return ProcessUsage.read(this, containers, limit);
     }
 
     @Override
     public TaskAccess access() {
-        return new ProcessAccess(this, detached);
+        return new ProcessTaskAccess(this, detached);
     }
 
-    ContainerState state(ContainerRef container) throws RuntimeFailure {
-        return folder(container.taskId()).state();
+    ContainerState state(ContainerRef container) throws ContainerRuntimeException {
+        return directory(container.taskId()).state();
     }
 
     /** A task's output with times. */
-    TaskLog log(ContainerRef container) throws RuntimeFailure {
-        return logs.of(folder(container.taskId()));
+    TaskLog log(ContainerRef container) throws ContainerRuntimeException {
+        return logs.of(directory(container.taskId()));
     }
 
     @Override
-    public List<HeldContainer> inventory(NodeScope scope) throws RuntimeFailure {
-        List<HeldContainer> held = new ArrayList<>();
-        try (var entries = Files.newDirectoryStream(folders)) {
+    public List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException {
+        List<ExistingContainer> held = new ArrayList<>();
+        try (var entries = Files.newDirectoryStream(directories)) {
             for (Path entry : entries) {
-                if (TaskFolder.isOne(entry)) {
+                if (TaskDirectory.isOne(entry)) {
                     find(scope, entry.getFileName().toString()).ifPresent(held::add);
                 }
             }
         } catch (IOException e) {
-            throw trouble(folders, e);
+            throw trouble(directories, e);
         }
         if (memory.isPresent()) {
             try {
@@ -162,32 +162,32 @@ public final class ProcessRuntime implements ContainerRuntime {
 
     /** Those of another node may be in the folder, if that was kept, or run on without one. */
     @Override
-    public List<NeighbourContainer> neighbours(NodeScope own) throws RuntimeFailure {
+    public List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException {
         List<NeighbourContainer> found = new ArrayList<>();
-        try (var entries = Files.newDirectoryStream(folders, TaskFolder::isOne)) {
+        try (var entries = Files.newDirectoryStream(directories, TaskDirectory::isOne)) {
             for (Path entry : entries) {
-                new TaskFolder(entry).plan()
+                new TaskDirectory(entry).plan()
                         .filter(plan -> !plan.isOf(own) && plan.clusterId().equals(own.clusterId()))
                         .map(plan -> new NeighbourContainer(plan.nodeId(),
                                 new ContainerRef(plan.taskId(), plan.taskId()), SlotKey.getDefaultInstance(),
                                 List.of()))
                         .ifPresent(found::add);
             }
-            Strays.find().stream().filter(stray -> !stray.nodeId().equals(own.nodeId())).forEach(found::add);
+            OrphanedProcesses.find().stream().filter(stray -> !stray.nodeId().equals(own.nodeId())).forEach(found::add);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(folders, e);
+            throw trouble(directories, e);
         }
         return found;
     }
 
     @Override
-    public void clear(NeighbourContainer container) throws RuntimeFailure, InterruptedException {
+    public void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
         stop(container.container(), NEIGHBOUR_GRACE);
         remove(container.container());
         try {
-            Strays.end(container.container().taskId(), NEIGHBOUR_GRACE);
+            OrphanedProcesses.end(container.container().taskId(), NEIGHBOUR_GRACE);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(folders, e);
+            throw trouble(directories, e);
         }
     }
 
@@ -198,25 +198,25 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Optional<HeldContainer> find(NodeScope scope, String taskId) throws RuntimeFailure {
-        TaskFolder folder = folder(taskId);
+    public Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException {
+        TaskDirectory directory = directory(taskId);
         try {
-            Optional<ProcessPlan> plan = folder.plan().filter(found -> found.isOf(scope));
-            return plan.isPresent() ? Optional.of(held(folder, plan.get())) : Optional.empty();
+            Optional<ProcessPlan> plan = directory.plan().filter(found -> found.isOf(scope));
+            return plan.isPresent() ? Optional.of(held(directory, plan.get())) : Optional.empty();
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
     @Override
-    public HeldContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
-            throws RuntimeFailure {
-        TaskFolder folder = folder(request.taskId());
+    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+            throws ContainerRuntimeException {
+        TaskDirectory directory = directory(request.taskId());
         try {
-            if (!folder.exists()) {
+            if (!directory.exists()) {
                 ImageConfig image = ImageConfig.load(images, request.spec().getImage());
                 ProcessSecrets credentials = ProcessSecrets.of(request.files());
-                folder.create(ProcessPlan.of(scope, request, image, folder.path(), ports::next)
+                directory.create(ProcessPlan.of(scope, request, image, directory.path(), ports::next)
                         .with(credentials.entries().isEmpty()
                                 ? Map.of()
                                 : Map.of(ProcessSecrets.DIRECTORY,
@@ -228,30 +228,30 @@ public final class ProcessRuntime implements ContainerRuntime {
                             request.taskId());
                 }
             }
-            return held(folder, plan(folder));
+            return held(directory, plan(directory));
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
-    private TaskFolders memory(List<TaskFile> files) throws RuntimeFailure {
-        return memory.orElseThrow(() -> new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+    private TaskFileMounts memory(List<TaskFile> files) throws ContainerRuntimeException {
+        return memory.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 files.getFirst()
                         + ": this machine has no folder in memory (/run, /dev/shm) that the agent may write to"));
     }
 
     @Override
     public Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
-            throws RuntimeFailure {
-        TaskFolder folder = folder(container.taskId());
+            throws ContainerRuntimeException {
+        TaskDirectory directory = directory(container.taskId());
         try {
-            ProcessPlan plan = plan(folder);
+            ProcessPlan plan = plan(directory);
             return Optional.ofNullable(plan.endpoints().get(port))
-                    .or(() -> plan.ports().stream().filter(own -> own.target() == port).map(OwnPort::published)
+                    .or(() -> plan.ports().stream().filter(own -> own.target() == port).map(DirectPort::published)
                             .findFirst())
                     .map(own -> new InetSocketAddress(InetAddress.getLoopbackAddress(), own));
         } catch (IOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
@@ -262,65 +262,65 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     @Override
-    public HeldContainer start(ContainerRef container, List<TaskFile> files, Attachments attachments)
-            throws RuntimeFailure, InterruptedException {
-        TaskFolder folder = folder(container.taskId());
+    public ExistingContainer start(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments)
+            throws ContainerRuntimeException, InterruptedException {
+        TaskDirectory directory = directory(container.taskId());
         try {
-            ProcessPlan plan = plan(folder);
-            if (folder.state() instanceof ContainerState.Created) {
+            ProcessPlan plan = plan(directory);
+            if (directory.state() instanceof ContainerState.Created) {
                 Path program = program(plan);
                 ProcessSecrets credentials = ProcessSecrets.of(files);
                 if (!credentials.entries().isEmpty()) {
                     memory(files).write(container.taskId(), credentials.entries());
                 }
-                Process process = shim.launch(folder, plan.with(credentials.variables()), program);
+                Process process = shim.launch(directory, plan.with(credentials.variables()), program);
                 children.put(container.taskId(), process);
                 var _ = process.onExit().thenRun(() -> children.remove(container.taskId(), process));
                 Shim.awaitStarted(process, container.taskId());
             }
-            if (folder.shim().isEmpty()) {
-                throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
-                        "starting container failed: the shim did not start" + lastWords(folder));
+            if (directory.shim().isEmpty()) {
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                        "starting container failed: the shim did not start" + lastWords(directory));
             }
-            return held(folder, plan);
+            return held(directory, plan);
         } catch (IOException | UncheckedIOException e) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, "starting container failed: " + e.getMessage(),
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "starting container failed: " + e.getMessage(),
                     e);
         }
     }
 
     @Override
-    public ContainerState await(ContainerRef container) throws RuntimeFailure, InterruptedException {
-        TaskFolder folder = folder(container.taskId());
+    public ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+        TaskDirectory directory = directory(container.taskId());
         try {
-            while (runs(folder)) {
-                awaitEnd(container.taskId(), folder, Duration.ofDays(1));
+            while (runs(directory)) {
+                awaitEnd(container.taskId(), directory, Duration.ofDays(1));
             }
-            ContainerState end = folder.state();
+            ContainerState end = directory.state();
             if (end instanceof ContainerState.Lost) {
-                killRemains(container.taskId(), folder);
+                killRemains(container.taskId(), directory);
             }
             return end;
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
     @Override
-    public Optional<Health> awaitHealth(ContainerRef container, Health seen)
-            throws RuntimeFailure, InterruptedException {
-        TaskFolder folder = folder(container.taskId());
+    public Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen)
+            throws ContainerRuntimeException, InterruptedException {
+        TaskDirectory directory = directory(container.taskId());
         try {
-            ProcessPlan plan = plan(folder);
+            ProcessPlan plan = plan(directory);
             if (plan.health().isNone()) {
                 var _ = await(container);
                 return Optional.empty();
             }
-            HealthMonitor fresh = new HealthMonitor(folder, plan, detached);
+            HealthMonitor fresh = new HealthMonitor(directory, plan, detached);
             HealthMonitor known = monitors.putIfAbsent(container.taskId(), fresh);
             return (known == null ? fresh : known).await(seen);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
@@ -337,51 +337,51 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Optional<OpenConnections> openConnections(ContainerRef container) throws RuntimeFailure {
-        TaskFolder folder = folder(container.taskId());
+    public Optional<OpenConnections> openConnections(ContainerRef container) throws ContainerRuntimeException {
+        TaskDirectory directory = directory(container.taskId());
         try {
-            return folder.plan()
+            return directory.plan()
                     .map(plan -> new OpenConnections(Path.of("/proc/self/net"), plan.endpoints()::containsValue));
         } catch (IOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
     @Override
-    public void stop(ContainerRef container, Duration grace) throws RuntimeFailure, InterruptedException {
-        TaskFolder folder = folder(container.taskId());
+    public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
+        TaskDirectory directory = directory(container.taskId());
         try {
-            if (runs(folder) && !grace.isZero()) {
-                signal(folder, plan(folder).stopSignal());
-                awaitEnd(container.taskId(), folder, grace);
+            if (runs(directory) && !grace.isZero()) {
+                signal(directory, plan(directory).stopSignal());
+                awaitEnd(container.taskId(), directory, grace);
             }
-            if (runs(folder)) {
-                signal(folder, "KILL");
-                awaitEnd(container.taskId(), folder, KILL_LIMIT);
+            if (runs(directory)) {
+                signal(directory, "KILL");
+                awaitEnd(container.taskId(), directory, KILL_LIMIT);
             }
-            if (runs(folder)) {
-                throw new RuntimeFailure(RuntimeFailure.Kind.UNREACHABLE,
+            if (runs(directory)) {
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
                         "task " + container.taskId() + " does not end after SIGKILL");
             }
-            killRemains(container.taskId(), folder);
+            killRemains(container.taskId(), directory);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
     @Override
-    public void remove(ContainerRef container) throws RuntimeFailure, InterruptedException {
+    public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         stop(container, Duration.ZERO);
-        TaskFolder folder = folder(container.taskId());
+        TaskDirectory directory = directory(container.taskId());
         monitors.remove(container.taskId());
         try {
             if (memory.isPresent()) {
                 memory.get().delete(container.taskId());
             }
-            folder.delete();
-            logs.forget(folder);
+            directory.delete();
+            logs.forget(directory);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
@@ -392,56 +392,56 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     @Override
-    public List<String> logs(ContainerRef container, int lines) throws RuntimeFailure {
-        TaskFolder folder = folder(container.taskId());
+    public List<String> logs(ContainerRef container, int lines) throws ContainerRuntimeException {
+        TaskDirectory directory = directory(container.taskId());
         try {
-            return folder.output().tail(lines);
+            return directory.output().tail(lines);
         } catch (IOException e) {
-            throw trouble(folder.path(), e);
+            throw trouble(directory.path(), e);
         }
     }
 
     @Override
     public void close() {
         logs.close();
-        memory.ifPresent(TaskFolders::close);
+        memory.ifPresent(TaskFileMounts::close);
     }
 
-    TaskFolder folder(String taskId) throws RuntimeFailure {
-        return TaskFolder.of(folders, taskId);
+    TaskDirectory directory(String taskId) throws ContainerRuntimeException {
+        return TaskDirectory.of(directories, taskId);
     }
 
-    private HeldContainer held(TaskFolder folder, ProcessPlan plan) throws IOException {
-        ContainerState state = folder.state();
+    private ExistingContainer held(TaskDirectory directory, ProcessPlan plan) throws IOException {
+        ContainerState state = directory.state();
         HealthMonitor monitor = monitors.get(plan.taskId());
-        Health health = monitor == null ? folder.health(plan.health()) : monitor.health();
-        return new HeldContainer(new ContainerRef(plan.taskId(), plan.taskId()), state, health, Optional.empty(),
+        ContainerHealth health = monitor == null ? directory.health(plan.health()) : monitor.health();
+        return new ExistingContainer(new ContainerRef(plan.taskId(), plan.taskId()), state, health, Optional.empty(),
                 state instanceof ContainerState.Running
-                        ? plan.ports().stream().map(OwnPort::config).toList()
+                        ? plan.ports().stream().map(DirectPort::config).toList()
                         : List.of());
     }
 
-    private static Path program(ProcessPlan plan) throws RuntimeFailure {
+    private static Path program(ProcessPlan plan) throws ContainerRuntimeException {
         try {
             return plan.program(plan.command());
-        } catch (RuntimeFailure e) {
-            throw new RuntimeFailure(e.kind(), "starting container failed: " + e.reason(), e);
+        } catch (ContainerRuntimeException e) {
+            throw new ContainerRuntimeException(e.kind(), "starting container failed: " + e.reason(), e);
         }
     }
 
-    private static ProcessPlan plan(TaskFolder folder) throws IOException, RuntimeFailure {
-        return folder.plan()
-                .orElseThrow(() -> new RuntimeFailure(RuntimeFailure.Kind.NO_SUCH_CONTAINER,
-                        "No such container: " + folder.path().getFileName()));
+    private static ProcessPlan plan(TaskDirectory directory) throws IOException, ContainerRuntimeException {
+        return directory.plan()
+                .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
+                        "No such container: " + directory.path().getFileName()));
     }
 
-    private String lastWords(TaskFolder folder) throws IOException {
-        List<String> lines = folder.output().tail(1);
+    private String lastWords(TaskDirectory directory) throws IOException {
+        List<String> lines = directory.output().tail(1);
         return lines.isEmpty() ? "" : ": " + lines.getFirst();
     }
 
     /** Returns when the task's process has ended or the time is up. */
-    private void awaitEnd(String taskId, TaskFolder folder, Duration limit) throws IOException, InterruptedException {
+    private void awaitEnd(String taskId, TaskDirectory directory, Duration limit) throws IOException, InterruptedException {
         Process child = children.get(taskId);
         if (child != null) {
             try {
@@ -454,31 +454,31 @@ public final class ProcessRuntime implements ContainerRuntime {
             return;
         }
         Deadline deadline = Deadline.in(limit);
-        while (!deadline.isOver() && runs(folder)) {
+        while (!deadline.isOver() && runs(directory)) {
             Thread.sleep(ADOPTED_LOOK);
         }
     }
 
-    private static boolean runs(TaskFolder folder) {
-        return folder.state() instanceof ContainerState.Running;
+    private static boolean runs(TaskDirectory directory) {
+        return directory.state() instanceof ContainerState.Running;
     }
 
     /** To the command and all that it started, as far as that stayed in its group. */
-    private static void signal(TaskFolder folder, String signal) throws IOException, InterruptedException {
+    private static void signal(TaskDirectory directory, String signal) throws IOException, InterruptedException {
         // A shim that an agent started in its last moment may not have come to it yet.
-        for (int looks = 0; folder.command().isEmpty() && runs(folder) && looks < COMMAND_LOOKS; looks++) {
+        for (int looks = 0; directory.command().isEmpty() && runs(directory) && looks < COMMAND_LOOKS; looks++) {
             Thread.sleep(COMMAND_LOOK);
         }
-        Optional<ProcessIdentity> command = folder.command().filter(ProcessIdentity::isAlive);
+        Optional<ProcessIdentity> command = directory.command().filter(ProcessIdentity::isAlive);
         if (command.isPresent()) {
             Signals.toGroup(signal, command.get().pid());
         }
     }
 
     /** A killed shim leaves its command behind. */
-    private static void killRemains(String taskId, TaskFolder folder) throws IOException, InterruptedException {
-        Optional<ProcessIdentity> command = folder.command().filter(ProcessIdentity::isOfThisBoot);
-        if (command.isPresent() && !runs(folder)) {
+    private static void killRemains(String taskId, TaskDirectory directory) throws IOException, InterruptedException {
+        Optional<ProcessIdentity> command = directory.command().filter(ProcessIdentity::isOfThisBoot);
+        if (command.isPresent() && !runs(directory)) {
             for (long pid : ProcFiles.members(command.get().pid(), taskId)) {
                 Signals.toProcess("KILL", pid);
             }
@@ -487,14 +487,14 @@ public final class ProcessRuntime implements ContainerRuntime {
 
     /** What was being made or removed when an earlier agent was killed. */
     private void deleteUnfinished() throws IOException {
-        try (var entries = Files.newDirectoryStream(folders, ".*")) {
+        try (var entries = Files.newDirectoryStream(directories, ".*")) {
             for (Path entry : entries) {
-                TaskFolder.delete(entry);
+                TaskDirectory.delete(entry);
             }
         }
     }
 
-    private static RuntimeFailure trouble(Path path, Exception e) {
-        return new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, path + ": " + e.getMessage(), e);
+    private static ContainerRuntimeException trouble(Path path, Exception e) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, path + ": " + e.getMessage(), e);
     }
 }

@@ -1,8 +1,8 @@
 package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.files.TaskFolders;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.files.TaskFileMounts;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.FileTarget;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,13 +17,13 @@ import java.util.Optional;
  * @param variables
  *            by their names; never written down
  */
-record ProcessSecrets(Map<String, TaskFolders.Entry> entries, Map<String, String> variables) {
+record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, String> variables) {
 
     /** The variable that names the folder. */
     static final String DIRECTORY = "CREDENTIALS_DIRECTORY";
 
-    static ProcessSecrets of(List<TaskFile> files) throws RuntimeFailure {
-        Map<String, TaskFolders.Entry> entries = new LinkedHashMap<>();
+    static ProcessSecrets of(List<TaskFile> files) throws ContainerRuntimeException {
+        Map<String, TaskFileMounts.Entry> entries = new LinkedHashMap<>();
         Map<String, String> variables = new LinkedHashMap<>();
         for (TaskFile file : files) {
             if (file.target().isPresent()) {
@@ -34,8 +34,8 @@ record ProcessSecrets(Map<String, TaskFolders.Entry> entries, Map<String, String
                                     + " it in $" + DIRECTORY + ": use a name without '/' at its beginning");
                 }
                 // Only its owner can give a file away, and the folder lets nobody else in.
-                TaskFolders.Entry entry =
-                        new TaskFolders.Entry(file.content(), Optional.empty(), Optional.empty(), target.getMode());
+                TaskFileMounts.Entry entry =
+                        new TaskFileMounts.Entry(file.content(), Optional.empty(), Optional.empty(), target.getMode());
                 if (entries.put(target.getName(), entry) != null) {
                     throw refused(file + ": another file is called " + target.getName() + " in $" + DIRECTORY
                             + ": use another target");
@@ -49,7 +49,7 @@ record ProcessSecrets(Map<String, TaskFolders.Entry> entries, Map<String, String
     }
 
     /** Without line ends at its end, which files have and nobody wants here. */
-    private static String text(TaskFile file) throws RuntimeFailure {
+    private static String text(TaskFile file) throws ContainerRuntimeException {
         String text = file.content().toStringUtf8();
         if (!file.content().isValidUtf8() || text.indexOf('\0') >= 0) {
             throw refused(file + " is no text, so it can't be the variable " + file.env() + ": use it as a file");
@@ -57,8 +57,8 @@ record ProcessSecrets(Map<String, TaskFolders.Entry> entries, Map<String, String
         return text.replaceFirst("[\r\n]+$", "");
     }
 
-    private static RuntimeFailure refused(String why) {
-        return new RuntimeFailure(RuntimeFailure.Kind.APPLICATION, why);
+    private static ContainerRuntimeException refused(String why) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, why);
     }
 
     /** Never what is in them. */

@@ -2,9 +2,9 @@ package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Readings;
-import dev.mure.agent.runtime.Readings.Reading;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.UsageSample;
+import dev.mure.agent.runtime.UsageSample.Reading;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.process.ProcFiles.Counted;
 import dev.mure.node.Deadline;
 import java.io.UncheckedIOException;
@@ -24,7 +24,7 @@ final class ProcessUsage {
     private ProcessUsage() {}
 
     /** Goes once through all processes of the machine. */
-    static Readings read(ProcessRuntime runtime, List<ContainerRef> containers, Duration limit) {
+    static UsageSample read(ProcessRuntime runtime, List<ContainerRef> containers, Duration limit) {
         Deadline end = Deadline.in(limit);
         Map<ContainerRef, Reading> found = new HashMap<>();
         try {
@@ -34,7 +34,7 @@ final class ProcessUsage {
             Map<Long, List<Counted>> byParent = all.stream().collect(Collectors.groupingBy(Counted::parent));
             for (ContainerRef container : containers) {
                 if (end.isOver()) {
-                    return new Readings(found, "its processes could not be read in time");
+                    return new UsageSample(found, "its processes could not be read in time");
                 }
                 if (runtime.state(container) instanceof ContainerState.Running(long pid) && pid > 0
                         && bySession.containsKey(pid)) {
@@ -44,9 +44,9 @@ final class ProcessUsage {
                                     own.stream().map(Counted::cpuTime).reduce(Duration.ZERO, Duration::plus), at));
                 }
             }
-            return new Readings(found, "");
-        } catch (RuntimeFailure | UncheckedIOException e) {
-            return new Readings(found, "its processes can't be read: " + e.getMessage());
+            return new UsageSample(found, "");
+        } catch (ContainerRuntimeException | UncheckedIOException e) {
+            return new UsageSample(found, "its processes can't be read: " + e.getMessage());
         }
     }
 

@@ -1,8 +1,8 @@
 package dev.mure.agent.runtime.process;
 
-import dev.mure.agent.runtime.BoundedCall;
-import dev.mure.agent.runtime.OwnProgram;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.TimedCall;
+import dev.mure.agent.runtime.BundledExecutable;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,39 +24,39 @@ import org.slf4j.LoggerFactory;
  * @param env
  *            brings a task's environment through the script; see {@link PackedEnvironment}
  */
-record Shim(OwnProgram script, List<String> detached, Optional<Path> env) {
+record Shim(BundledExecutable script, List<String> detached, Optional<Path> env) {
 
     private static final Logger log = LoggerFactory.getLogger(Shim.class);
 
     private static final Duration START_LIMIT = Duration.ofSeconds(10);
 
     /** Lies beside the folders of the tasks. */
-    static Shim in(Path folders, List<String> detached) throws IOException {
+    static Shim in(Path directories, List<String> detached) throws IOException {
         try (InputStream text = Objects.requireNonNull(Shim.class.getResourceAsStream("shim.sh"))) {
-            return new Shim(new OwnProgram(folders.resolve("shim.sh"), text.readAllBytes()), detached,
+            return new Shim(new BundledExecutable(directories.resolve("shim.sh"), text.readAllBytes()), detached,
                     SystemPrograms.splittingEnv());
         }
     }
 
-    Process launch(TaskFolder folder, ProcessPlan plan, Path program) throws IOException {
+    Process launch(TaskDirectory directory, ProcessPlan plan, Path program) throws IOException {
         PackedEnvironment environment = PackedEnvironment.of(plan, env);
         List<String> command = new ArrayList<>(detached);
-        command.addAll(List.of("/bin/sh", script.installed().toString(), folder.path().toString()));
+        command.addAll(List.of("/bin/sh", script.installed().toString(), directory.path().toString()));
         command.addAll(environment.unpack());
         command.addAll(plan.limits());
         command.add(program.toString());
         command.addAll(plan.command().subList(1, plan.command().size()));
         ProcessBuilder builder = new ProcessBuilder(command).directory(Path.of(plan.directory()).toFile())
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
-                .redirectError(ProcessBuilder.Redirect.appendTo(folder.output().file().toFile()));
+                .redirectError(ProcessBuilder.Redirect.appendTo(directory.output().file().toFile()));
         builder.environment().clear();
         builder.environment().putAll(environment.variables());
         return builder.start();
     }
 
     /** The shim says a word when its identity is written, or ends without one. */
-    static void awaitStarted(Process process, String taskId) throws RuntimeFailure, InterruptedException {
-        String word = BoundedCall.make("start-" + taskId, START_LIMIT, () -> {
+    static void awaitStarted(Process process, String taskId) throws ContainerRuntimeException, InterruptedException {
+        String word = TimedCall.make("start-" + taskId, START_LIMIT, () -> {
             try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
                 return Objects.requireNonNullElse(output.readLine(), "");
             }

@@ -45,7 +45,7 @@ final class SystemPrograms {
 
     static Optional<String> find(String program) {
         return Stream.of(PATH.split(":", -1))
-                .map(folder -> Path.of(folder, program))
+                .map(directory -> Path.of(directory, program))
                 .filter(Files::isExecutable)
                 .map(Path::toString)
                 .findFirst();

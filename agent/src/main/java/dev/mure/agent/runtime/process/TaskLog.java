@@ -2,7 +2,7 @@ package dev.mure.agent.runtime.process;
 
 import com.google.protobuf.ByteString;
 import dev.mure.agent.runtime.LogCursor;
-import dev.mure.agent.runtime.OutputLimit;
+import dev.mure.agent.runtime.LogRetention;
 import dev.mure.v1.LogLine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -122,12 +122,12 @@ final class TaskLog {
     /** Shortens the output when it is too long. */
     synchronized void cut() throws IOException {
         long size = Files.exists(output.file()) ? Files.size(output.file()) : 0;
-        if (size <= OutputLimit.FILE_BYTES) {
+        if (size <= LogRetention.FILE_BYTES) {
             return;
         }
         look();
         output.cut();
-        long oldest = start + size - OutputLimit.FILE_BYTES;
+        long oldest = start + size - LogRetention.FILE_BYTES;
         start += size;
         List<String> lines = Files.exists(times) ? Files.readAllLines(times, StandardCharsets.US_ASCII) : List.of();
         StringBuilder kept = new StringBuilder().append(start).append('\n');

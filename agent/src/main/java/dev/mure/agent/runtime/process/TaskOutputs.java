@@ -19,31 +19,31 @@ final class TaskOutputs implements AutoCloseable {
     /** Until then a task may write more than it may leave: a quick one a gigabyte a second. */
     private static final Duration LOOK = Duration.ofSeconds(1);
 
-    private final Path folders;
+    private final Path directories;
     private final ConcurrentHashMap<Path, TaskLog> logs = new ConcurrentHashMap<>();
     /** Those whose trouble was told: on a full disk it comes back each second. */
     private final Set<Path> troubled = ConcurrentHashMap.newKeySet();
     private final Thread keeper = Thread.ofVirtual().name("process-logs").unstarted(this::run);
 
-    private TaskOutputs(Path folders) {
-        this.folders = folders;
+    private TaskOutputs(Path directories) {
+        this.directories = directories;
     }
 
     /** Of the tasks whose folders are there, and will be. */
-    static TaskOutputs keep(Path folders) {
-        TaskOutputs kept = new TaskOutputs(folders);
+    static TaskOutputs keep(Path directories) {
+        TaskOutputs kept = new TaskOutputs(directories);
         kept.keeper.start();
         return kept;
     }
 
-    TaskLog of(TaskFolder folder) {
-        return logs.computeIfAbsent(folder.path(), _ -> open(folder));
+    TaskLog of(TaskDirectory directory) {
+        return logs.computeIfAbsent(directory.path(), _ -> open(directory));
     }
 
     /** Its task was removed. */
-    void forget(TaskFolder folder) {
-        logs.remove(folder.path());
-        troubled.remove(folder.path());
+    void forget(TaskDirectory directory) {
+        logs.remove(directory.path());
+        troubled.remove(directory.path());
     }
 
     @Override
@@ -51,9 +51,9 @@ final class TaskOutputs implements AutoCloseable {
         keeper.interrupt();
     }
 
-    private static TaskLog open(TaskFolder folder) {
+    private static TaskLog open(TaskDirectory directory) {
         try {
-            return TaskLog.open(folder.output());
+            return TaskLog.open(directory.output());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -71,7 +71,7 @@ final class TaskOutputs implements AutoCloseable {
     }
 
     private void lookOnce() {
-        try (var entries = Files.newDirectoryStream(folders, TaskFolder::isOne)) {
+        try (var entries = Files.newDirectoryStream(directories, TaskDirectory::isOne)) {
             for (Path entry : entries) {
                 lookAfter(entry);
             }
@@ -80,14 +80,14 @@ final class TaskOutputs implements AutoCloseable {
         }
     }
 
-    private void lookAfter(Path folder) {
+    private void lookAfter(Path directory) {
         try {
-            TaskLog output = of(new TaskFolder(folder));
+            TaskLog output = of(new TaskDirectory(directory));
             output.look();
             output.cut();
-            troubled.remove(folder);
+            troubled.remove(directory);
         } catch (IOException | UncheckedIOException e) {
-            if (Files.exists(folder) && troubled.add(folder)) {
+            if (Files.exists(directory) && troubled.add(directory)) {
                 log.warn("Can't look after the output of a task: {}", e.getMessage());
             }
         }

@@ -1,6 +1,6 @@
 package dev.mure.agent.runtime.docker;
 
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
 import java.util.Optional;
 import java.util.UUID;
@@ -48,7 +48,7 @@ final class BridgedRuntime
 
     @Override
     public void afterEach(ExtensionContext context) throws Exception {
-        for (HeldContainer held : runtime().inventory(scope)) {
+        for (ExistingContainer held : runtime().inventory(scope)) {
             runtime().remove(held.container());
         }
         runtime().close();

@@ -6,12 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.github.dockerjava.api.model.ContainerConfig;
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.files.TestFiles;
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.files.SampleFiles;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.TaskSpec;
@@ -33,16 +33,16 @@ class ContainerFilesTest {
 
     private static final NodeScope SCOPE = new NodeScope("cluster", "node");
     private static final List<TaskFile> FILES = List.of(
-            TestFiles.secret("db", "db", "1000", 0400, "planted-secret"),
-            TestFiles.secret("root", "root", "0", 0400, "planted-root"),
-            TestFiles.secret("key", "/etc/app/key", "1000", 0400, "planted-key"),
-            TestFiles.config("site", "site.conf", "planted-config"),
-            TestFiles.config("deep", "/run/secrets/deep/down", "planted-deep"));
+            SampleFiles.secret("db", "db", "1000", 0400, "planted-secret"),
+            SampleFiles.secret("root", "root", "0", 0400, "planted-root"),
+            SampleFiles.secret("key", "/etc/app/key", "1000", 0400, "planted-key"),
+            SampleFiles.config("site", "site.conf", "planted-config"),
+            SampleFiles.config("deep", "/run/secrets/deep/down", "planted-deep"));
 
     private static PrivateEngine engine;
 
     @TempDir
-    Path folder;
+    Path directory;
     private Path root;
     private DockerRuntime runtime;
 
@@ -60,8 +60,8 @@ class ContainerFilesTest {
 
     @BeforeEach
     void open() throws IOException {
-        root = folder.resolve("files");
-        runtime = new DockerRuntime(engine.address(), DockerFiles.in(root, folder.resolve("programs")));
+        root = directory.resolve("files");
+        runtime = new DockerRuntime(engine.address(), DockerFiles.in(root, directory.resolve("programs")));
     }
 
     @AfterEach
@@ -81,12 +81,12 @@ class ContainerFilesTest {
                 .addAllCommand(List.of("sh", "-c", script))
                 .build();
         return new ContainerRequest(id, "s", "web", 1, 1, TaskSpec.newBuilder().setContainer(container).build(),
-                Optional.empty(), files, Optional.empty(), List.of(), Attachments.NONE);
+                Optional.empty(), files, Optional.empty(), List.of(), NetworkAttachments.NONE);
     }
 
     private List<String> output(ContainerRequest request) throws Exception {
         ContainerRef container = runtime.prepare(SCOPE, request).container();
-        runtime.start(container, request.files(), Attachments.NONE);
+        runtime.start(container, request.files(), NetworkAttachments.NONE);
         runtime.await(container);
         return runtime.logs(container, 20);
     }
@@ -107,16 +107,16 @@ class ContainerFilesTest {
 
     @Test
     void aVariableIsInTheProgramAndNotInTheEngine() throws Exception {
-        List<TaskFile> files = List.of(TestFiles.variable("token", "TOKEN", "planted-token\n"),
-                TestFiles.variable("other", "OTHER", "planted other"));
+        List<TaskFile> files = List.of(SampleFiles.variable("token", "TOKEN", "planted-token\n"),
+                SampleFiles.variable("other", "OTHER", "planted other"));
         ContainerRequest request = request("t1", "echo \"$TOKEN+$OTHER+$HOME\"; sleep 1000", files);
         ContainerRef container = runtime.prepare(SCOPE, request).container();
-        runtime.start(container, files, Attachments.NONE);
+        runtime.start(container, files, NetworkAttachments.NONE);
         await().atMost(Duration.ofSeconds(20)).untilAsserted(
                 () -> assertThat(runtime.logs(container, 1)).containsExactly("planted-token+planted other+/"));
         assertThat(inspect(container)).doesNotContain("planted");
         runtime.remove(container);
-        assertThat(find(engineFolder(), "planted-token")).isEmpty();
+        assertThat(find(engineDirectory(), "planted-token")).isEmpty();
     }
 
     @Test
@@ -124,12 +124,12 @@ class ContainerFilesTest {
         ContainerConfig image =
                 new ContainerConfig().withEntrypoint(new String[]{"serve"}).withCmd(new String[]{"all"});
         ContainerSpec.Builder spec = ContainerSpec.newBuilder();
-        assertThat(VariableLauncher.command(spec.build(), image)).containsExactly("serve", "all");
-        assertThat(VariableLauncher.command(spec.addArgs("one").build(), image)).containsExactly("serve", "one");
-        assertThat(VariableLauncher.command(spec.addCommand("other").build(), image)).containsExactly("other", "one");
-        assertThat(VariableLauncher.command(spec.clearArgs().build(), image)).containsExactly("other");
-        assertThatExceptionOfType(RuntimeFailure.class)
-                .isThrownBy(() -> VariableLauncher.command(ContainerSpec.getDefaultInstance(), new ContainerConfig()))
+        assertThat(SecretEnvLauncher.command(spec.build(), image)).containsExactly("serve", "all");
+        assertThat(SecretEnvLauncher.command(spec.addArgs("one").build(), image)).containsExactly("serve", "one");
+        assertThat(SecretEnvLauncher.command(spec.addCommand("other").build(), image)).containsExactly("other", "one");
+        assertThat(SecretEnvLauncher.command(spec.clearArgs().build(), image)).containsExactly("other");
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> SecretEnvLauncher.command(ContainerSpec.getDefaultInstance(), new ContainerConfig()))
                 .withMessage("No command specified");
     }
 
@@ -137,11 +137,11 @@ class ContainerFilesTest {
     void theyAreInMemoryAndGoWithTheContainer() throws Exception {
         ContainerRequest request = request("t1", "sleep 1000", FILES);
         ContainerRef container = runtime.prepare(SCOPE, request).container();
-        runtime.start(container, FILES, Attachments.NONE);
+        runtime.start(container, FILES, NetworkAttachments.NONE);
         assertThat(Files.getFileStore(root).type()).isEqualTo("tmpfs");
         assertThat(Files.getPosixFilePermissions(root)).hasSize(3);
         assertThat(inspect(container)).doesNotContain("planted");
-        assertThat(find(engineFolder(), "planted-")).isEmpty();
+        assertThat(find(engineDirectory(), "planted-")).isEmpty();
         runtime.remove(container);
         assertThat(root.resolve("t1")).doesNotExist();
     }
@@ -153,13 +153,13 @@ class ContainerFilesTest {
         }
     }
 
-    private static Path engineFolder() {
+    private static Path engineDirectory() {
         return Path.of(engine.address().substring("unix://".length())).resolveSibling("data");
     }
 
     /** Files that hold a text. */
-    private static List<Path> find(Path folder, String text) throws IOException, InterruptedException {
-        Process grep = new ProcessBuilder("grep", "-rlF", text, folder.toString())
+    private static List<Path> find(Path directory, String text) throws IOException, InterruptedException {
+        Process grep = new ProcessBuilder("grep", "-rlF", text, directory.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD).start();
         String found = new String(grep.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
         grep.waitFor();
@@ -173,8 +173,8 @@ class ContainerFilesTest {
         ContainerRef container = runtime.prepare(SCOPE, request).container();
         assertThat(new ProcessBuilder("umount", root.toString()).start().waitFor()).isZero();
         try (DockerRuntime next =
-                new DockerRuntime(engine.address(), DockerFiles.in(root, folder.resolve("programs")))) {
-            next.start(container, FILES, Attachments.NONE);
+                new DockerRuntime(engine.address(), DockerFiles.in(root, directory.resolve("programs")))) {
+            next.start(container, FILES, NetworkAttachments.NONE);
         }
         await().atMost(Duration.ofSeconds(20))
                 .untilAsserted(() -> assertThat(runtime.logs(container, 1)).containsExactly("planted-secret"));
@@ -186,7 +186,7 @@ class ContainerFilesTest {
         Files.createDirectories(root.resolve("lost/secrets"));
         Files.createDirectories(root.resolve(".half"));
         try (DockerRuntime next =
-                new DockerRuntime(engine.address(), DockerFiles.in(root, folder.resolve("programs")))) {
+                new DockerRuntime(engine.address(), DockerFiles.in(root, directory.resolve("programs")))) {
             next.inventory(SCOPE);
         }
         assertThat(root).isDirectoryContaining("glob:**/held");
@@ -197,7 +197,7 @@ class ContainerFilesTest {
     void withoutAPlaceForThemTheyAreRefusedByName() throws Exception {
         try (DockerRuntime other = new DockerRuntime(engine.address())) {
             assertThat(other.describe().support().unsupported()).contains("container.secrets", "container.configs");
-            assertThatExceptionOfType(RuntimeFailure.class)
+            assertThatExceptionOfType(ContainerRuntimeException.class)
                     .isThrownBy(() -> other.prepare(SCOPE, request("t1", "exit 0", FILES)))
                     .withMessageStartingWith("secret db: ");
         }

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network.Ipam;
-import dev.mure.agent.runtime.Attachments;
-import dev.mure.agent.runtime.Attachments.Attachment;
+import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.NetworkAttachments.Attachment;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.NetworkAttachment;
@@ -44,7 +44,7 @@ class ContainerNetworksTest {
         try (EngineConnection engine = new EngineConnection(DOCKER.engine().address())) {
             String shop = makeNetwork(engine, "10.213.0.0/24");
             String back = makeNetwork(engine, "10.213.1.0/24");
-            Attachments attachments = new Attachments(
+            NetworkAttachments attachments = new NetworkAttachments(
                     List.of(new Attachment(shop, "10.213.0.7"), new Attachment(back, "10.213.1.9")),
                     List.of("10.213.0.1"));
             ContainerRef container = runtime.prepare(scope, request("", attachments)).container();
@@ -67,15 +67,15 @@ class ContainerNetworksTest {
     void aPrunedNetworkIsWaitedFor() throws Exception {
         try (EngineConnection engine = new EngineConnection(DOCKER.engine().address())) {
             String shop = makeNetwork(engine, "shop", "10.213.0.0/24");
-            Attachments attachments =
-                    new Attachments(List.of(new Attachment(shop, "10.213.0.7")), List.of("10.213.0.1"));
+            NetworkAttachments attachments =
+                    new NetworkAttachments(List.of(new Attachment(shop, "10.213.0.7")), List.of("10.213.0.1"));
             ContainerRef container = runtime.prepare(scope, request("", attachments)).container();
             String _ = DOCKER.engine().docker("network", "prune", "--force");
 
-            assertThatExceptionOfType(RuntimeFailure.class)
+            assertThatExceptionOfType(ContainerRuntimeException.class)
                     .isThrownBy(() -> runtime.start(container, List.of(), attachments))
-                    .extracting(RuntimeFailure::kind)
-                    .isEqualTo(RuntimeFailure.Kind.NO_SUCH_NETWORK);
+                    .extracting(ContainerRuntimeException::kind)
+                    .isEqualTo(ContainerRuntimeException.Kind.NO_SUCH_NETWORK);
 
             makeNetwork(engine, "shop", "10.213.0.0/24");
             assertThat(runtime.start(container, List.of(), attachments).state())
@@ -87,7 +87,7 @@ class ContainerNetworksTest {
 
     @Test
     void aTaskCanHaveTheNetworkOfItsNode() throws Exception {
-        ContainerRef container = runtime.prepare(scope, request("host", Attachments.NONE)).container();
+        ContainerRef container = runtime.prepare(scope, request("host", NetworkAttachments.NONE)).container();
         runtime.start(container);
         assertThat(runtime.endpoint(container, PortConfig.Protocol.TCP, 80)).get()
                 .extracting(endpoint -> endpoint.getAddress().getHostAddress())
@@ -97,7 +97,7 @@ class ContainerNetworksTest {
 
     @Test
     void aTaskCanHaveNoNetwork() throws Exception {
-        ContainerRef container = runtime.prepare(scope, request("none", Attachments.NONE)).container();
+        ContainerRef container = runtime.prepare(scope, request("none", NetworkAttachments.NONE)).container();
 
         assertThat(runtime.start(container).state()).isInstanceOf(ContainerState.Running.class);
 
@@ -127,7 +127,7 @@ class ContainerNetworksTest {
         return Optional.ofNullable(network.getIpAddress()).orElse("");
     }
 
-    private static ContainerRequest request(String network, Attachments attachments) {
+    private static ContainerRequest request(String network, NetworkAttachments attachments) {
         TaskSpec.Builder task = TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder()
                 .setImage(PrivateEngine.IMAGE)
                 .addAllCommand(List.of("sleep", "1000"))

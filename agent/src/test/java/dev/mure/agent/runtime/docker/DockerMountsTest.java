@@ -10,7 +10,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.SlotKey;
@@ -91,25 +91,25 @@ class DockerMountsTest {
     }
 
     @Test
-    void aBindIsTheNodesFolderAndIsNeverMade(@TempDir Path folder) throws Exception {
-        String bind = "mounts { type: BIND source: '" + folder + "' target: '/data' }";
+    void aBindIsTheNodesDirectoryAndIsNeverMade(@TempDir Path directory) throws Exception {
+        String bind = "mounts { type: BIND source: '" + directory + "' target: '/data' }";
         assertThat(output(WRITE, bind)).containsExactly("written");
-        assertThat(folder.resolve("file")).hasContent("kept");
+        assertThat(directory.resolve("file")).hasContent("kept");
 
-        Path missing = folder.resolve("missing");
-        assertThatExceptionOfType(RuntimeFailure.class)
-                .isThrownBy(() -> output(READ, bind.replace(folder.toString(), missing.toString())))
+        Path missing = directory.resolve("missing");
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> output(READ, bind.replace(directory.toString(), missing.toString())))
                 .withMessageContaining("bind source path does not exist: " + missing)
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.INFRASTRUCTURE);
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
         assertThat(Files.exists(missing)).isFalse();
     }
 
     @Test
-    void aFolderIsMadeForABindThatAsksForItWhereTheEngineCan(@TempDir Path folder) throws Exception {
+    void aDirectoryIsMadeForABindThatAsksForItWhereTheEngineCan(@TempDir Path directory) throws Exception {
         assumeThat(runtime.describe().support().unsupported())
                 .doesNotContain("container.mounts.bind_options.create_mountpoint");
-        Path missing = folder.resolve("missing");
+        Path missing = directory.resolve("missing");
         assertThat(output(WRITE, "mounts { type: BIND source: '" + missing + "' target: '/data'"
                 + " bind_options { create_mountpoint: true } }")).containsExactly("written");
         assertThat(missing.resolve("file")).hasContent("kept");
@@ -128,39 +128,39 @@ class DockerMountsTest {
     }
 
     @Test
-    void aVolumeGetsTheDriversOptions(@TempDir Path folder) throws Exception {
+    void aVolumeGetsTheDriversOptions(@TempDir Path directory) throws Exception {
         assertThat(output(WRITE, "mounts { type: VOLUME source: 'elsewhere' target: '/data' volume_options {"
                 + " labels { key: 'for' value: 'test' } driver_config { name: 'local' options { key: 'type' value: 'none' }"
-                + " options { key: 'o' value: 'bind' } options { key: 'device' value: '" + folder + "' } } } }"))
+                + " options { key: 'o' value: 'bind' } options { key: 'device' value: '" + directory + "' } } } }"))
                 .containsExactly("written");
-        assertThat(folder.resolve("file")).hasContent("kept");
+        assertThat(directory.resolve("file")).hasContent("kept");
     }
 
     /** The engine would take the folder that it had before. */
     @Test
-    void aVolumeThatIsThereWithOtherOptionsIsRefused(@TempDir Path folder) throws Exception {
-        Path other = Files.createDirectory(folder.resolve("other"));
-        assertThat(output(WRITE, bound(folder))).containsExactly("written");
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> output(READ, bound(other)))
-                .withMessage("volume bound is there with device=" + folder + ", not device=" + other
+    void aVolumeThatIsThereWithOtherOptionsIsRefused(@TempDir Path directory) throws Exception {
+        Path other = Files.createDirectory(directory.resolve("other"));
+        assertThat(output(WRITE, bound(directory))).containsExactly("written");
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> output(READ, bound(other)))
+                .withMessage("volume bound is there with device=" + directory + ", not device=" + other
                         + ": give the new one another name")
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.APPLICATION);
-        assertThat(output(READ, bound(folder))).containsExactly("kept");
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.APPLICATION);
+        assertThat(output(READ, bound(directory))).containsExactly("kept");
         assertThat(output(READ, "mounts { type: VOLUME source: 'bound' target: '/data' }")).containsExactly("kept");
     }
 
-    private static String bound(Path folder) {
+    private static String bound(Path directory) {
         return "mounts { type: VOLUME source: 'bound' target: '/data' volume_options { driver_config {"
                 + " options { key: 'type' value: 'none' } options { key: 'o' value: 'bind' }"
-                + " options { key: 'device' value: '" + folder + "' } } } }";
+                + " options { key: 'device' value: '" + directory + "' } } } }";
     }
 
     @Test
     void aVolumeIsDeletedOnceNoContainerHasIt() throws Exception {
         String mount = "mounts { type: VOLUME source: 'old' target: '/data' }";
         ContainerRef held = runtime.prepare(SCOPE, request("exit 0", mount)).container();
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.deleteVolume("old"))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.deleteVolume("old"))
                 .withMessageContaining("volume is in use");
         runtime.remove(held);
         assertThat(volumes()).contains("old");
@@ -177,7 +177,7 @@ class DockerMountsTest {
                 .containsExactly("done");
         String part = "mounts { type: VOLUME source: 'parts' target: '/data' volume_options { subpath: 'sub' } }";
         boolean known = !runtime.describe().support().unsupported().contains("container.mounts.volume_options.subpath");
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> output(READ, part))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> output(READ, part))
                 .withMessageContaining(known ? "sub" : "container.mounts.volume_options.subpath is not known to this");
     }
 

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.TaskSpec;
@@ -37,10 +37,10 @@ class DockerPortsTest {
     void portsArePublishedWhileTheTaskRuns() throws Exception {
         List<PortConfig> wanted = List.of(port(PortConfig.Protocol.TCP, 80, freePort()),
                 port(PortConfig.Protocol.TCP, 80, freePort()), port(PortConfig.Protocol.UDP, 53, freePort()));
-        HeldContainer prepared = runtime.prepare(scope, request(wanted));
+        ExistingContainer prepared = runtime.prepare(scope, request(wanted));
         assertThat(prepared.ports()).isEmpty();
 
-        HeldContainer started = runtime.start(prepared.container());
+        ExistingContainer started = runtime.start(prepared.container());
 
         assertThat(started.ports()).containsExactlyInAnyOrderElementsOf(wanted);
         assertThat(runtime.inventory(scope)).containsExactly(started);
@@ -49,7 +49,7 @@ class DockerPortsTest {
 
     @Test
     void thePortThatTheEngineChoseIsReported() throws Exception {
-        HeldContainer prepared = runtime.prepare(scope, request(List.of(port(PortConfig.Protocol.TCP, 80, 0))));
+        ExistingContainer prepared = runtime.prepare(scope, request(List.of(port(PortConfig.Protocol.TCP, 80, 0))));
         assertThat(runtime.start(prepared.container()).ports()).singleElement().satisfies(port -> {
             assertThat(port.getTargetPort()).isEqualTo(80);
             assertThat(port.getProtocol()).isEqualTo(PortConfig.Protocol.TCP);
@@ -76,27 +76,27 @@ class DockerPortsTest {
     void aPortThatAnotherContainerHasIsTroubleOfTheNode() throws Exception {
         List<PortConfig> ports = List.of(port(PortConfig.Protocol.TCP, 80, freePort()));
         runtime.start(runtime.prepare(scope, request(ports)).container());
-        HeldContainer second = runtime.prepare(scope, request(ports));
+        ExistingContainer second = runtime.prepare(scope, request(ports));
         assertRefused(second, "port is already allocated");
     }
 
     @Test
     void aPortThatAnotherProgramHasIsTroubleOfTheNode() throws Exception {
         try (ServerSocket other = new ServerSocket(0)) {
-            HeldContainer prepared = runtime.prepare(scope,
+            ExistingContainer prepared = runtime.prepare(scope,
                     request(List.of(port(PortConfig.Protocol.TCP, 80, other.getLocalPort()))));
             assertRefused(prepared, "address already in use");
         }
     }
 
-    private void assertRefused(HeldContainer prepared, String why) throws Exception {
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.start(prepared.container()))
+    private void assertRefused(ExistingContainer prepared, String why) throws Exception {
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.start(prepared.container()))
                 .withMessageStartingWith("starting container failed: ")
                 .withMessageContaining(why)
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.INFRASTRUCTURE);
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
         assertThat(runtime.find(scope, prepared.container().taskId())).get()
-                .extracting(HeldContainer::state)
+                .extracting(ExistingContainer::state)
                 .isEqualTo(new ContainerState.Created());
     }
 

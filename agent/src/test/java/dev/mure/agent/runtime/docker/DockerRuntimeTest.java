@@ -11,10 +11,10 @@ import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeContract;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Health;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.images.ImagePuller;
 import dev.mure.agent.runtime.docker.images.PulledImages;
@@ -101,10 +101,10 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     void anUnreachableRegistryIsTroubleThatMayPass() {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage("localhost:1/web:1").build();
         try (DockerRuntime own = impatient()) {
-            assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> own.prepare(scope, request(spec)))
+            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> own.prepare(scope, request(spec)))
                     .withMessageStartingWith("registry localhost:1 is out of reach (")
-                    .extracting(RuntimeFailure::kind)
-                    .isEqualTo(RuntimeFailure.Kind.REGISTRY);
+                    .extracting(ContainerRuntimeException::kind)
+                    .isEqualTo(ContainerRuntimeException.Kind.REGISTRY);
         }
     }
 
@@ -118,7 +118,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                 PulledImages.inMemory(),
                 new SharedPulls.Patience(Duration.ofMillis(10), Duration.ofMillis(200), Duration.ofHours(1)));
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<Future<HeldContainer>> tasks = Stream.generate(() -> request(spec)).limit(3)
+            List<Future<ExistingContainer>> tasks = Stream.generate(() -> request(spec)).limit(3)
                     .map(request -> threads.submit(() -> own.prepare(scope, request, told::add)))
                     .toList();
             await().atMost(SOON).until(() -> told.stream().filter(text -> text.contains(" is busy (toomanyrequests: "))
@@ -154,22 +154,22 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     void aPullWithoutProgressIsGivenUp() throws Exception {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             ImagePuller puller = new ImagePuller(connection, Duration.ofMillis(300));
-            assertThatExceptionOfType(RuntimeFailure.class)
+            assertThatExceptionOfType(ContainerRuntimeException.class)
                     .isThrownBy(() -> puller.pull(RegistryAccess.to(
                             ImageName.parse(registry.image("slow")), Optional.empty(), DockerLogins.NONE), _ -> {}))
                     .withMessageContaining("no progress for ")
-                    .extracting(RuntimeFailure::kind)
-                    .isEqualTo(RuntimeFailure.Kind.REGISTRY);
+                    .extracting(ContainerRuntimeException::kind)
+                    .isEqualTo(ContainerRuntimeException.Kind.REGISTRY);
         }
     }
 
     @Test
     void anEngineThatIsNotThereIsUnreachable() {
         try (DockerRuntime nobody = new DockerRuntime("unix:///nonexistent/docker.sock")) {
-            assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(nobody::describe)
+            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(nobody::describe)
                     .withMessageContaining("unix:///nonexistent/docker.sock")
-                    .extracting(RuntimeFailure::kind)
-                    .isEqualTo(RuntimeFailure.Kind.UNREACHABLE);
+                    .extracting(ContainerRuntimeException::kind)
+                    .isEqualTo(ContainerRuntimeException.Kind.UNREACHABLE);
         }
     }
 
@@ -181,7 +181,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                 .setHostname("box")
                 .setUser("0:0");
         ContainerRequest request = request("exit 0", spec);
-        HeldContainer prepared = runtime.prepare(scope, request);
+        ExistingContainer prepared = runtime.prepare(scope, request);
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             var found = connection.call("inspect", SOON,
                     docker -> docker.inspectContainerCmd(prepared.container().id()).exec());
@@ -205,12 +205,12 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     void aNameThatSomebodyElseTookIsTheEnginesTrouble() throws Exception {
         ContainerRequest request = request("exit 0", ContainerSpec.newBuilder());
         NodeScope other = new NodeScope(scope.clusterId(), "node-2");
-        HeldContainer theirs = runtime.prepare(other, request);
+        ExistingContainer theirs = runtime.prepare(other, request);
         try {
-            assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.prepare(scope, request))
+            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request))
                     .withMessageContaining("already in use")
-                    .extracting(RuntimeFailure::kind)
-                    .isEqualTo(RuntimeFailure.Kind.INFRASTRUCTURE);
+                    .extracting(ContainerRuntimeException::kind)
+                    .isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
         } finally {
             runtime.remove(theirs.container());
         }
@@ -234,9 +234,9 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     void whatWasPrunedBeforeItsStartNeverRan() throws Exception {
         ContainerRef container = prepare("exit 0").container();
         String _ = engine.docker("container", "prune", "--force");
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.start(container))
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.NO_SUCH_CONTAINER);
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.start(container))
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER);
     }
 
     @Test
@@ -290,7 +290,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                         .setLimits(ResourceAmounts.newBuilder().setNanoCpus(500_000_000).setMemoryBytes(64 << 20))
                         .setReservations(ResourceAmounts.newBuilder().setNanoCpus(1_000_000_000)
                                 .setMemoryBytes(32 << 20))));
-        HeldContainer prepared = runtime.prepare(scope, request);
+        ExistingContainer prepared = runtime.prepare(scope, request);
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             HostConfig host = connection.call("inspect", SOON,
                     docker -> docker.inspectContainerCmd(prepared.container().id()).exec().getHostConfig());
@@ -321,7 +321,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     @Test
     void aTalkativeContainerDoesNotFillTheDisk() throws Exception {
         for (int i = 0; i < 2; i++) {
-            HeldContainer prepared = prepare("exit 0");
+            ExistingContainer prepared = prepare("exit 0");
             assertThat(logConfig(engine, prepared)).containsEntry("max-size", "16777216").containsEntry("max-file",
                     "2");
             assertThat(runtime.inventory(scope)).hasSize(i + 1);
@@ -333,7 +333,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         PrivateEngine own = PrivateEngine.startOrSkip("--log-opt", "max-size=1m");
         try (DockerRuntime other = new DockerRuntime(own.address())) {
             for (int i = 0; i < 2; i++) {
-                HeldContainer prepared = other.prepare(scope, request("exit 0", ContainerSpec.newBuilder()));
+                ExistingContainer prepared = other.prepare(scope, request("exit 0", ContainerSpec.newBuilder()));
                 assertThat(logConfig(own, prepared)).containsExactly(entry("max-size", "1m"));
             }
         } finally {
@@ -341,7 +341,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         }
     }
 
-    private static Map<String, String> logConfig(PrivateEngine engine, HeldContainer held) throws Exception {
+    private static Map<String, String> logConfig(PrivateEngine engine, ExistingContainer held) throws Exception {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             return connection.call("inspect", SOON, docker -> docker.inspectContainerCmd(held.container().id()).exec()
                     .getHostConfig().getLogConfig().getConfig());
@@ -370,9 +370,9 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         ContainerRequest request = withTask(request("exit 0", ContainerSpec.newBuilder()),
                 task -> task.setResources(Resources.newBuilder()
                         .setLimits(ResourceAmounts.newBuilder().setNanoCpus(100_000_000_000_000L))));
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.prepare(scope, request))
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.INFRASTRUCTURE);
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request))
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
     }
 
     @Test
@@ -380,22 +380,22 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         ContainerRef container =
                 runtime.prepare(scope, request("exit 0", ContainerSpec.newBuilder().setUser("nobody-here")))
                         .container();
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.start(container))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.start(container))
                 .withMessageContaining("nobody-here")
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.APPLICATION);
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.APPLICATION);
     }
 
     /** Of which the engine says that it is unhealthy, since it can't check it. */
     @Test
     void aPausedContainerIsNotTakenForUnhealthy() throws Exception {
         ContainerRef container = startHealthy();
-        assertThat(runtime.awaitHealth(container, new Health.Starting())).contains(new Health.Healthy());
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(new ContainerHealth.Healthy());
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             connection.run("pause", SOON, docker -> docker.pauseContainerCmd(container.id()).exec());
             assertThat(runtime.find(scope, container.taskId())).get().satisfies(held -> {
                 assertThat(held.state()).isInstanceOf(ContainerState.Running.class);
-                assertThat(held.health()).isNotInstanceOf(Health.Unhealthy.class);
+                assertThat(held.health()).isNotInstanceOf(ContainerHealth.Unhealthy.class);
             });
             connection.run("unpause", SOON, docker -> docker.unpauseContainerCmd(container.id()).exec());
         }
@@ -416,7 +416,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     void aPulledImageIsKnownByItsDigest() throws Exception {
         String digest = registry.push("team/web", "first");
         ContainerRequest request = request(ContainerSpec.newBuilder().setImage(registry.image("team/web")).build());
-        HeldContainer prepared = runtime.prepare(scope, request);
+        ExistingContainer prepared = runtime.prepare(scope, request);
         assertThat(prepared.imageDigest()).contains(digest);
         assertThat(runtime.inventory(scope)).containsExactly(prepared);
     }
@@ -433,12 +433,12 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         String second = registry.push("team/moved", "second");
         int asked = registry.asked();
 
-        HeldContainer local = runtime.prepare(scope, pinned("team/moved", first));
+        ExistingContainer local = runtime.prepare(scope, pinned("team/moved", first));
         assertThat(local.imageDigest()).contains(first);
         assertThat(labelOf(local)).isEqualTo("first");
         assertThat(registry.asked()).isEqualTo(asked);
 
-        HeldContainer pulled = runtime.prepare(scope, pinned("team/moved", second));
+        ExistingContainer pulled = runtime.prepare(scope, pinned("team/moved", second));
         assertThat(labelOf(pulled)).isEqualTo("second");
         assertThat(runtime.find(scope, pulled.container().taskId())).contains(pulled);
         assertThat(pulled.imageDigest()).contains(second);
@@ -447,11 +447,11 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
 
     @Test
     void aDigestThatNobodyHasIsTheImagesFault() {
-        assertThatExceptionOfType(RuntimeFailure.class)
+        assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.prepare(scope, pinned("team/none", "sha256:" + "0".repeat(64))))
                 .withMessageContaining("team/none:1@sha256:000")
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.IMAGE);
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.IMAGE);
     }
 
     private ContainerRequest pinned(String repository, String digest) {
@@ -460,7 +460,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                 plain.slot(), plain.task(), Optional.of(digest));
     }
 
-    private static String labelOf(HeldContainer held) throws Exception {
+    private static String labelOf(ExistingContainer held) throws Exception {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             return connection.call("inspect", SOON, docker -> Objects.requireNonNull(
                     docker.inspectContainerCmd(held.container().id()).exec().getConfig().getLabels())

@@ -30,14 +30,14 @@ class EngineFuzzTest {
     @Test
     void framesOfLogs() {
         Fuzz.refusing(IOException.class).bytes(List.of(frame(1, 5, "hello"), frame(2, 3, "é\n"), new byte[0]),
-                bytes -> LogFrames.lines(new ByteArrayInputStream(bytes)));
+                bytes -> LogFrameDecoder.lines(new ByteArrayInputStream(bytes)));
     }
 
     @Test
     void aFrameThatIsLongerThanItsTextOrAnyTextGivesWhatIsThere() throws IOException {
-        assertThat(LogFrames.lines(new ByteArrayInputStream(frame(1, Integer.MAX_VALUE, "hello\nyou"))))
+        assertThat(LogFrameDecoder.lines(new ByteArrayInputStream(frame(1, Integer.MAX_VALUE, "hello\nyou"))))
                 .containsExactly("hello", "you");
-        assertThat(LogFrames.lines(new ByteArrayInputStream(frame(1, -1, "hello")))).containsExactly("hello");
+        assertThat(LogFrameDecoder.lines(new ByteArrayInputStream(frame(1, -1, "hello")))).containsExactly("hello");
     }
 
     @Test

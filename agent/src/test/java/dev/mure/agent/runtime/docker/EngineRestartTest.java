@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Health;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.TaskSpec;
@@ -69,11 +69,11 @@ class EngineRestartTest {
         ContainerRef lost = start("while :; do sleep 0.1; done");
         DOCKER.engine().crashAndRestart();
         ContainerRef ended = start("exit 0");
-        await().atMost(SOON).ignoreExceptionsInstanceOf(RuntimeFailure.class).untilAsserted(
+        await().atMost(SOON).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).untilAsserted(
                 () -> assertThat(runtime.await(ended)).isEqualTo(new ContainerState.Exited(0, "")));
 
         try (DockerRuntime next = new DockerRuntime(DOCKER.engine().address())) {
-            assertThat(next.inventory(scope)).extracting(HeldContainer::container, HeldContainer::state)
+            assertThat(next.inventory(scope)).extracting(ExistingContainer::container, ExistingContainer::state)
                     .containsExactlyInAnyOrder(org.assertj.core.api.Assertions.tuple(stopped, WITH_ENGINE),
                             org.assertj.core.api.Assertions.tuple(lost, WITH_ENGINE),
                             org.assertj.core.api.Assertions.tuple(ended, new ContainerState.Exited(0, "")));
@@ -88,8 +88,8 @@ class EngineRestartTest {
             Future<ContainerState> end = threads.submit(() -> runtime.await(running));
             DOCKER.engine().crashAndRestart();
             assertThat(end).failsWithin(NOTICED).withThrowableThat().havingCause().isInstanceOfSatisfying(
-                    RuntimeFailure.class,
-                    failure -> assertThat(failure.kind()).isEqualTo(RuntimeFailure.Kind.UNREACHABLE));
+                    ContainerRuntimeException.class,
+                    failure -> assertThat(failure.kind()).isEqualTo(ContainerRuntimeException.Kind.UNREACHABLE));
         }
 
         assertThat(eventually(() -> runtime.inventory(scope))).hasSize(2);
@@ -102,13 +102,13 @@ class EngineRestartTest {
 
     @Test
     void healthIsToldAgainAfterTheEngineCrashed() throws Exception {
-        assertThat(runtime.awaitHealth(startHealthy(), new Health.Starting())).contains(new Health.Healthy());
+        assertThat(runtime.awaitHealth(startHealthy(), new ContainerHealth.Starting())).contains(new ContainerHealth.Healthy());
         DOCKER.engine().crashAndRestart();
         ContainerRef second = startHealthy();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            assertThat(threads.submit(() -> eventually(() -> runtime.awaitHealth(second, new Health.Starting()))))
+            assertThat(threads.submit(() -> eventually(() -> runtime.awaitHealth(second, new ContainerHealth.Starting()))))
                     .succeedsWithin(NOTICED)
-                    .isEqualTo(Optional.of(new Health.Healthy()));
+                    .isEqualTo(Optional.of(new ContainerHealth.Healthy()));
         }
     }
 
@@ -121,7 +121,7 @@ class EngineRestartTest {
                         .setInterval(com.google.protobuf.Duration.newBuilder().setSeconds(2))
                         .setTimeout(com.google.protobuf.Duration.newBuilder().setSeconds(5))
                         .setRetries(1))));
-        assertThat(runtime.awaitHealth(container, new Health.Starting())).contains(new Health.Healthy());
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(new ContainerHealth.Healthy());
         DOCKER.engine().hang();
         try {
             await().atMost(SOON).until(() -> isSaidToBe("unhealthy", container));
@@ -129,16 +129,16 @@ class EngineRestartTest {
             DOCKER.engine().goOn();
         }
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<Optional<Health>> news =
-                    threads.submit(() -> eventually(() -> runtime.awaitHealth(container, new Health.Healthy())));
+            Future<Optional<ContainerHealth>> news =
+                    threads.submit(() -> eventually(() -> runtime.awaitHealth(container, new ContainerHealth.Healthy())));
             assertThat(runtime.find(scope, container.taskId())).get()
-                    .extracting(HeldContainer::health).isNotInstanceOf(Health.Unhealthy.class);
+                    .extracting(ExistingContainer::health).isNotInstanceOf(ContainerHealth.Unhealthy.class);
             await().atMost(SOON).until(() -> isSaidToBe("healthy", container));
             assertThat(news).isNotDone();
 
             DOCKER.engine().docker("exec", container.id(), "sh", "-c", ">/sick");
 
-            assertThat(news).succeedsWithin(SOON).isEqualTo(Optional.of(new Health.Unhealthy("")));
+            assertThat(news).succeedsWithin(SOON).isEqualTo(Optional.of(new ContainerHealth.Unhealthy("")));
         }
     }
 
@@ -179,6 +179,6 @@ class EngineRestartTest {
 
     /** Connections of before a restart fail once. */
     private static <T> T eventually(Callable<T> call) {
-        return await().atMost(SOON).ignoreExceptionsInstanceOf(RuntimeFailure.class).until(call, _ -> true);
+        return await().atMost(SOON).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).until(call, _ -> true);
     }
 }

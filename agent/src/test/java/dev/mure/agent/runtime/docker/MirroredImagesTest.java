@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.node.registry.StoredLogin;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -71,18 +71,18 @@ class MirroredImagesTest {
             1.44 | "http://127.0.0.1:1/" | web:1             | IMAGE          | No such image: web:1
             """)
     void whatAMirrorLacksMayBePulledAllTheSame(String engineVersion, String engineMirrors, String image,
-            RuntimeFailure.Kind kind, String words) {
+            ContainerRuntimeException.Kind kind, String words) {
         version = engineVersion;
         mirrors = engineMirrors;
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.lookUpImage(image, LOGIN, SOON))
-                .withMessageStartingWith(words).extracting(RuntimeFailure::kind).isEqualTo(kind);
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.lookUpImage(image, LOGIN, SOON))
+                .withMessageStartingWith(words).extracting(ContainerRuntimeException::kind).isEqualTo(kind);
     }
 
     /** Engines with containerd's store use a login only for the registry that it names. */
     @Test
     void aLoginNamesItsRegistryAsEnginesKnowIt() {
         version = "1.43";
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.lookUpImage("web:1", LOGIN, SOON));
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.lookUpImage("web:1", LOGIN, SOON));
         assertThat(new String(Base64.getUrlDecoder().decode(logins.getFirst()), StandardCharsets.UTF_8))
                 .contains("\"serveraddress\":\"https://index.docker.io/v1/\"");
     }

@@ -3,7 +3,7 @@ package dev.mure.agent.runtime.docker;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +24,7 @@ class NoEngineTest {
         });
         manager.start();
         try (DockerRuntime runtime = new DockerRuntime("tcp://127.0.0.1:" + manager.getAddress().getPort())) {
-            assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(runtime::describe)
+            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(runtime::describe)
                     .withMessageContaining("is Mure itself, not a container engine");
         } finally {
             manager.stop(0);

@@ -23,7 +23,7 @@ final class PasswordRegistry implements AutoCloseable {
 
     private static final String PROGRAM = "/usr/bin/docker-registry";
 
-    private final Path folder;
+    private final Path directory;
     private final int port;
     private final Process process;
 
@@ -40,18 +40,18 @@ final class PasswordRegistry implements AutoCloseable {
     }
 
     private PasswordRegistry() throws IOException {
-        folder = Files.createTempDirectory("mure-registry");
+        directory = Files.createTempDirectory("mure-registry");
         port = freePort();
-        Files.writeString(folder.resolve("users"), USER + ":" + HASH + "\n");
-        Path config = Files.writeString(folder.resolve("config.yml"), """
+        Files.writeString(directory.resolve("users"), USER + ":" + HASH + "\n");
+        Path config = Files.writeString(directory.resolve("config.yml"), """
                 version: 0.1
                 log: {level: error, accesslog: {disabled: true}}
                 storage: {filesystem: {rootdirectory: %1$s/data}, delete: {enabled: true}}
                 http: {addr: "127.0.0.1:%2$d"}
                 auth: {htpasswd: {realm: test, path: %1$s/users}}
-                """.formatted(folder, port));
+                """.formatted(directory, port));
         process = new ProcessBuilder(PROGRAM, "serve", config.toString()).redirectErrorStream(true)
-                .redirectOutput(folder.resolve("log").toFile())
+                .redirectOutput(directory.resolve("log").toFile())
                 .start();
         await().until(this::answers);
     }
@@ -64,7 +64,7 @@ final class PasswordRegistry implements AutoCloseable {
 
     private boolean answers() throws IOException {
         if (!process.isAlive()) {
-            throw new IllegalStateException("docker-registry ended: " + Files.readString(folder.resolve("log")));
+            throw new IllegalStateException("docker-registry ended: " + Files.readString(directory.resolve("log")));
         }
         try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return true;
@@ -81,7 +81,7 @@ final class PasswordRegistry implements AutoCloseable {
     @Override
     public void close() throws IOException {
         process.destroyForcibly().onExit().join();
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }

@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.mure.agent.runtime.ContainerRuntimeContract;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,14 +32,14 @@ final class PrivateEngine {
 
     private static final String NO_BRIDGE = "none";
 
-    private final Path folder;
+    private final Path directory;
     /** The network interface that connects containers, ours as well, or {@link #NO_BRIDGE}. */
     private final String bridge;
     private final List<String> options;
     private Process daemon;
 
-    private PrivateEngine(Path folder, String bridge, List<String> options) throws IOException {
-        this.folder = folder;
+    private PrivateEngine(Path directory, String bridge, List<String> options) throws IOException {
+        this.directory = directory;
         this.bridge = bridge;
         this.options = options;
         this.daemon = launch();
@@ -91,7 +91,7 @@ final class PrivateEngine {
     }
 
     String address() {
-        return "unix://" + folder.resolve("docker.sock");
+        return "unix://" + directory.resolve("docker.sock");
     }
 
     /** Has Docker's client do something with the engine; returns what it prints. */
@@ -103,19 +103,19 @@ final class PrivateEngine {
 
     /** Gives a name to a new image that is like the others but for its label. */
     void importImage(String name, String label) throws IOException, InterruptedException {
-        String _ = docker("import", "-c", "LABEL label=" + label, folder.resolve("image.tar").toString(), name);
+        String _ = docker("import", "-c", "LABEL label=" + label, directory.resolve("image.tar").toString(), name);
     }
 
     /** Gives a name to a new image that declares a volume and claims to be for that architecture. */
     void loadImage(String name, String architecture, String volume) throws IOException, InterruptedException {
-        String layer = run(List.of("sha256sum", folder.resolve("image.tar").toString())).substring(0, 64);
-        Files.writeString(folder.resolve("config.json"), """
+        String layer = run(List.of("sha256sum", directory.resolve("image.tar").toString())).substring(0, 64);
+        Files.writeString(directory.resolve("config.json"), """
                 {"architecture":"%s","os":"linux","config":{"Volumes":{"%s":{}}},
                  "rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}""".formatted(architecture, volume, layer));
-        Files.writeString(folder.resolve("manifest.json"), """
+        Files.writeString(directory.resolve("manifest.json"), """
                 [{"Config":"config.json","RepoTags":["%s"],"Layers":["image.tar"]}]""".formatted(name));
-        String archive = folder.resolve("saved.tar").toString();
-        run(List.of("tar", "-C", folder.toString(), "-cf", archive, "manifest.json", "config.json", "image.tar"));
+        String archive = directory.resolve("saved.tar").toString();
+        run(List.of("tar", "-C", directory.toString(), "-cf", archive, "manifest.json", "config.json", "image.tar"));
         String _ = docker("load", "-i", archive);
     }
 
@@ -129,7 +129,7 @@ final class PrivateEngine {
     }
 
     private long containerd() throws IOException {
-        return Long.parseLong(Files.readString(folder.resolve("exec/containerd/containerd.pid")).strip());
+        return Long.parseLong(Files.readString(directory.resolve("exec/containerd/containerd.pid")).strip());
     }
 
     /** Kills the engine as a crash would, and starts it again on the same data. */
@@ -165,7 +165,7 @@ final class PrivateEngine {
             daemon.destroyForcibly().waitFor();
         }
         unmount();
-        try (Stream<Path> files = Files.walk(folder)) {
+        try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(java.util.Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);
             }
@@ -191,14 +191,14 @@ final class PrivateEngine {
     }
 
     private Process launch() throws IOException {
-        Files.deleteIfExists(folder.resolve("pid"));
+        Files.deleteIfExists(directory.resolve("pid"));
         List<String> command = new ArrayList<>(List.of(find("dockerd").orElseThrow().toString(), "-H", address(),
-                "--data-root", folder.resolve("data").toString(), "--exec-root", folder.resolve("exec").toString(),
-                "--pidfile", folder.resolve("pid").toString(), "--bridge", bridge, "--iptables=false",
+                "--data-root", directory.resolve("data").toString(), "--exec-root", directory.resolve("exec").toString(),
+                "--pidfile", directory.resolve("pid").toString(), "--bridge", bridge, "--iptables=false",
                 "--ip6tables=false"));
         command.addAll(options);
         return new ProcessBuilder(command).redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(folder.resolve("log").toFile()))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("log").toFile()))
                 .start();
     }
 
@@ -206,11 +206,11 @@ final class PrivateEngine {
         try (DockerRuntime probe = new DockerRuntime(address())) {
             await().atMost(START_LIMIT).pollInterval(Duration.ofMillis(50)).until(() -> {
                 if (!daemon.isAlive()) {
-                    throw new IllegalStateException("dockerd ended: " + Files.readString(folder.resolve("log")));
+                    throw new IllegalStateException("dockerd ended: " + Files.readString(directory.resolve("log")));
                 }
                 try {
                     return !probe.describe().version().isEmpty();
-                } catch (RuntimeFailure e) {
+                } catch (ContainerRuntimeException e) {
                     return false;
                 }
             });
@@ -221,7 +221,7 @@ final class PrivateEngine {
     private void unmount() throws IOException, InterruptedException {
         List<String> mounts = Files.readAllLines(Path.of("/proc/self/mounts")).stream()
                 .map(line -> line.split(" ", -1)[1])
-                .filter(mount -> mount.startsWith(folder + "/"))
+                .filter(mount -> mount.startsWith(directory + "/"))
                 .toList();
         for (String mount : mounts.reversed()) {
             run(List.of("umount", "-l", mount));
@@ -229,7 +229,7 @@ final class PrivateEngine {
     }
 
     private void importImage() throws IOException, InterruptedException {
-        Path root = Files.createDirectories(folder.resolve("image"));
+        Path root = Files.createDirectories(directory.resolve("image"));
         for (String program : List.of("sh", "sleep", "stty")) {
             Path file = find(program).orElseThrow().toRealPath();
             copy(file, root.resolve("bin").resolve(program));
@@ -239,7 +239,7 @@ final class PrivateEngine {
                 }
             }
         }
-        Path archive = folder.resolve("image.tar");
+        Path archive = directory.resolve("image.tar");
         run(List.of("tar", "-C", root.toString(), "-cf", archive.toString(), "."));
         run(List.of("docker", "-H", address(), "import", "-c", "ENV PATH=/bin", archive.toString(), IMAGE));
         run(List.of("docker", "-H", address(), "import", "-c", "ENV PATH=/bin", "-c",

@@ -3,13 +3,13 @@ package dev.mure.agent.runtime.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.images.Emulators;
 import dev.mure.agent.runtime.docker.images.ImagePuller;
@@ -94,14 +94,14 @@ class PrivateImagesTest {
         return ImageName.parse(digest).digest().orElseThrow();
     }
 
-    private HeldContainer prepare(DockerRuntime on, Optional<String> digest, Optional<StoredLogin> login)
+    private ExistingContainer prepare(DockerRuntime on, Optional<String> digest, Optional<StoredLogin> login)
             throws Exception {
         return on.prepare(new NodeScope("cluster", "node"), new ContainerRequest("task" + UUID.randomUUID(), "service",
                 "web", 1, 1,
                 TaskSpec.newBuilder()
                         .setContainer(ContainerSpec.newBuilder().setImage(repository + ":1").addArgs("true"))
                         .build(),
-                digest, List.of(), login, List.of(), Attachments.NONE));
+                digest, List.of(), login, List.of(), NetworkAttachments.NONE));
     }
 
     @Test
@@ -151,17 +151,17 @@ class PrivateImagesTest {
     }
 
     private void assertFails(DockerRuntime on, Optional<StoredLogin> login, String message) {
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> prepare(on, Optional.empty(), login))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> prepare(on, Optional.empty(), login))
                 .satisfies(failure -> assertThat(failure.reason()).contains(message)
                         .doesNotContain(PasswordRegistry.PASSWORD, "\n"))
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.IMAGE);
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.IMAGE);
     }
 
     @Test
     void aRevisionsImageThatWasTidiedUpIsPulledAgain() throws Exception {
         String first = push("first");
-        HeldContainer before = prepare(runtime, Optional.of(first), Optional.of(LOGIN));
+        ExistingContainer before = prepare(runtime, Optional.of(first), Optional.of(LOGIN));
         String second = push("second");
         assertThat(prepare(runtime, Optional.of(second), Optional.of(LOGIN)).imageDigest()).contains(second);
         runtime.remove(before.container());
@@ -247,7 +247,7 @@ class PrivateImagesTest {
         engine.loadImage(repository + ":1", "s390x", "/data");
         assertThat(runtime.describeImage(repository + ":1", Optional.empty(), LIMIT))
                 .contains(details("/data", "s390x"));
-        HeldContainer container = prepare(runtime, Optional.empty(), Optional.empty());
+        ExistingContainer container = prepare(runtime, Optional.empty(), Optional.empty());
         assertThat(runtime.describeImageOf(container.container(), LIMIT)).contains(details("/data", "s390x"));
     }
 
@@ -258,7 +258,7 @@ class PrivateImagesTest {
                 new RegistryAccess(ImageName.parse(repository + ":1"), Optional.of(LOGIN), true, "");
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             ImagePuller puller = new ImagePuller(connection, LIMIT, new Emulators(binfmt));
-            assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> puller.pull(access, _ -> {}))
+            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> puller.pull(access, _ -> {}))
                     .withMessageContaining("no matching manifest");
             Files.writeString(binfmt.resolve("status"), "enabled\n");
             Files.writeString(binfmt.resolve("qemu-s390x"),
@@ -301,26 +301,26 @@ class PrivateImagesTest {
     /** Another node may have a login of its own. */
     @Test
     void saysWhetherAnotherNodeMayKnowMore() throws Exception {
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> lookUp(Optional.of(LOGIN)))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lookUp(Optional.of(LOGIN)))
                 .withMessageContaining("No such image: " + repository + ":1")
-                .extracting(RuntimeFailure::kind).isEqualTo(RuntimeFailure.Kind.IMAGE);
+                .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.IMAGE);
         push("first");
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> lookUp(Optional.of(WRONG)))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lookUp(Optional.of(WRONG)))
                 .withMessageContaining("refuses " + repository + ":1 to the login of me")
-                .extracting(RuntimeFailure::kind).isEqualTo(RuntimeFailure.Kind.IMAGE);
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> lookUp(Optional.empty()))
+                .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.IMAGE);
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lookUp(Optional.empty()))
                 .withMessageContaining("no login for registry " + registry.name())
-                .extracting(RuntimeFailure::kind).isEqualTo(RuntimeFailure.Kind.INFRASTRUCTURE);
+                .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
     }
 
     @Test
     void aRegistryThatNeverAnswersIsNotWaitedForLong() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             String image = "127.0.0.1:" + silent.getLocalPort() + "/team/web:1";
-            assertThatExceptionOfType(RuntimeFailure.class)
+            assertThatExceptionOfType(ContainerRuntimeException.class)
                     .isThrownBy(() -> runtime.lookUpImage(image, Optional.empty(), Duration.ofMillis(200)))
                     .withMessageContaining("the registry of " + image + ": no answer within")
-                    .extracting(RuntimeFailure::kind).isEqualTo(RuntimeFailure.Kind.UNREACHABLE);
+                    .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.UNREACHABLE);
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.mure.agent.runtime.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.fuzz.Fuzz;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +37,7 @@ class ProcessFilesFuzzTest {
                 "{\"config\":{\"Cmd\":[\"x\"],\"WorkingDir\":\"/\",\"StopSignal\":\"SIGTERM\",\"Healthcheck\":{\"Test\":[\"CMD\",\"true\"],"
                         + "\"Interval\":1000000000,\"Retries\":3}}}",
                 "{\"Cmd\":[null]}", "{\"Healthcheck\":{\"Test\":[null,\"x\"]}}");
-        Fuzz.refusing(RuntimeFailure.class).texts(good, Fuzz.runs() / 4, text -> {
+        Fuzz.refusing(ContainerRuntimeException.class).texts(good, Fuzz.runs() / 4, text -> {
             Files.write(file, text.getBytes(StandardCharsets.UTF_8));
             ImageConfig.load(images, "web:1");
         });
@@ -46,18 +46,18 @@ class ProcessFilesFuzzTest {
     @Test
     void aWordThatIsNullIsABrokenImageAndNoCrash() throws IOException {
         Files.writeString(file, "{\"Cmd\":[null]}");
-        assertThatThrownBy(() -> ImageConfig.load(images, "web:1")).isInstanceOf(RuntimeFailure.class)
+        assertThatThrownBy(() -> ImageConfig.load(images, "web:1")).isInstanceOf(ContainerRuntimeException.class)
                 .hasMessageContaining("is not an OCI image config");
     }
 
     /** None leads out of the folder of the images. */
     @Test
     void references() {
-        Fuzz.refusing(RuntimeFailure.class).texts(
+        Fuzz.refusing(ContainerRuntimeException.class).texts(
                 List.of("web:1", "team/web:1.2-x", "docker.io/library/web", "a.b/c_d"),
                 text -> {
-                    Path folder = ImageFolderName.parse(text).in(images).normalize();
-                    assertThat(folder).startsWithRaw(images);
+                    Path directory = ImageDirectoryName.parse(text).in(images).normalize();
+                    assertThat(directory).startsWithRaw(images);
                 });
     }
 

@@ -4,18 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.Attachments;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeContract;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.Health;
-import dev.mure.agent.runtime.HeldContainer;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.OutputLimit;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.LogRetention;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.IngressPort;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @BeforeEach
     void makeImage() throws IOException {
@@ -50,7 +50,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @Override
     protected ContainerRuntime open(NodeScope node) throws IOException {
-        return new ProcessRuntime(folder.resolve("images"), stateOfNode(node), "1.2.3");
+        return new ProcessRuntime(directory.resolve("images"), stateOfNode(node), "1.2.3");
     }
 
     @Override
@@ -65,7 +65,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @Override
     protected String scratchFile() {
-        return folder.resolve(UUID.randomUUID().toString()).toString();
+        return directory.resolve(UUID.randomUUID().toString()).toString();
     }
 
     @Override
@@ -75,7 +75,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     /** Somebody emptied the data folder, and the machine joined as another node. */
     @Test
-    void aTaskOfAnotherNodeIsFoundAndEndedAlsoWithoutItsFolder() throws Exception {
+    void aTaskOfAnotherNodeIsFoundAndEndedAlsoWithoutItsDirectory() throws Exception {
         for (boolean emptied : new boolean[]{true, false}) {
             NodeScope old = new NodeScope(scope.clusterId(), "old-" + UUID.randomUUID());
             ContainerRuntime before = opened(old);
@@ -84,7 +84,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
             before.start(left);
             await().atMost(SOON).until(() -> before.logs(left, 1).contains("ready"));
             if (emptied) {
-                TaskFolder.delete(stateOfNode(old));
+                TaskDirectory.delete(stateOfNode(old));
             }
             ContainerRuntime now = emptied ? runtime : opened(old);
             NeighbourContainer found = now.neighbours(scope).stream()
@@ -97,11 +97,11 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"../images/box:1", "box/../box:1", "box:..", "/box:1", "box:1/../1", "box//1", "Box:1", ""})
-    void aReferenceDoesNotLeadOutOfTheImagesFolder(String reference) {
+    void aReferenceDoesNotLeadOutOfTheImagesDirectory(String reference) {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage(reference).build();
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.IMAGE);
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.IMAGE);
     }
 
     @ParameterizedTest
@@ -135,11 +135,11 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     @Test
     void aBrokenImageIsTheImagesFault() throws Exception {
         image("bad/1", "[]");
-        assertThatExceptionOfType(RuntimeFailure.class)
+        assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.prepare(scope, request(ContainerSpec.newBuilder().setImage("bad:1").build())))
                 .withMessageContaining("is not an OCI image config")
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.IMAGE);
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.IMAGE);
     }
 
     @Test
@@ -165,7 +165,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @Test
     void aProgramMayHaveAnEqualsSignInItsPath() throws Exception {
-        Path program = Files.createDirectories(folder.resolve("a=b")).resolve("run");
+        Path program = Files.createDirectories(directory.resolve("a=b")).resolve("run");
         Files.writeString(program, "#!/bin/sh\necho \"$0 $1\"\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();
         assertThat(output(ContainerSpec.newBuilder().setImage(image()).addCommand(program.toString()).addArgs("c=d")
@@ -233,13 +233,13 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
             runtime = opened(scope);
 
-            assertThat(runtime.inventory(scope)).extracting(HeldContainer::container)
+            assertThat(runtime.inventory(scope)).extracting(ExistingContainer::container)
                     .containsExactlyInAnyOrder(ended, other);
             assertThat(runtime.await(ended)).isInstanceOfAny(ContainerState.Exited.class, ContainerState.Lost.class);
         }
         runtime.stop(ended, LONG_GRACE);
         runtime.remove(ended);
-        assertThat(runtime.inventory(scope)).extracting(HeldContainer::container).containsExactly(other);
+        assertThat(runtime.inventory(scope)).extracting(ExistingContainer::container).containsExactly(other);
     }
 
     @Test
@@ -273,13 +273,13 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @Test
     void longOutputIsCut() throws Exception {
-        OutputLog output = new OutputLog(folder.resolve("output.log"));
-        Files.write(output.file(), new byte[3 * (int) OutputLimit.FILE_BYTES]);
+        OutputLog output = new OutputLog(directory.resolve("output.log"));
+        Files.write(output.file(), new byte[3 * (int) LogRetention.FILE_BYTES]);
         Files.writeString(output.file(), "last words", StandardOpenOption.APPEND);
         output.cut();
         assertThat(output.file()).isEmptyFile();
-        OutputLog older = new OutputLog(folder.resolve("output.log.1"));
-        assertThat(older.file()).hasSize(OutputLimit.FILE_BYTES);
+        OutputLog older = new OutputLog(directory.resolve("output.log.1"));
+        assertThat(older.file()).hasSize(LogRetention.FILE_BYTES);
         assertThat(older.tail(1)).singleElement().asString().endsWith("last words");
     }
 
@@ -287,12 +287,12 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     void anotherUserIsRefused() {
         ContainerSpec spec =
                 ContainerSpec.newBuilder().setImage(image()).addCommand("true").setUser("somebody").build();
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
                 .withMessageContaining("user somebody");
     }
 
     @Test
-    void theCheckHasTheTasksEnvironmentAndFolder() throws Exception {
+    void theCheckHasTheTasksEnvironmentAndDirectory() throws Exception {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder()
                 .addEnv("GREETING=hello")
                 .setDir("/proc")
@@ -303,8 +303,8 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         ContainerRequest request = request(UNTIL_TOLD, spec);
         ContainerRef container = runtime.prepare(scope, request).container();
         runtime.start(container);
-        assertThat(runtime.awaitHealth(container, new Health.Starting()))
-                .contains(new Health.Unhealthy("hello /proc " + request.slot()));
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
+                .contains(new ContainerHealth.Unhealthy("hello /proc " + request.slot()));
     }
 
     @Test
@@ -316,19 +316,19 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
                         .setInterval(com.google.protobuf.Duration.newBuilder().setNanos(50_000_000)));
         ContainerRef container = runtime.prepare(scope, request(UNTIL_TOLD, spec)).container();
         runtime.start(container);
-        assertThat(runtime.awaitHealth(container, new Health.Starting()))
-                .contains(new Health.Unhealthy("exec: \"not-there\": executable file not found in $PATH"));
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
+                .contains(new ContainerHealth.Unhealthy("exec: \"not-there\": executable file not found in $PATH"));
     }
 
     @Test
     void aCheckThatIsNoneIsTheApplicationsFault() {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder().setHealth(HealthConfig.newBuilder().addTest("HTTP"));
-        assertThatExceptionOfType(RuntimeFailure.class)
+        assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.prepare(scope, request(UNTIL_TOLD, spec)))
                 .withMessage(
                         "Invalid health check [HTTP] (expected: NONE, CMD and a command, or CMD-SHELL and one line)")
-                .extracting(RuntimeFailure::kind)
-                .isEqualTo(RuntimeFailure.Kind.APPLICATION);
+                .extracting(ContainerRuntimeException::kind)
+                .isEqualTo(ContainerRuntimeException.Kind.APPLICATION);
     }
 
     @Test
@@ -343,7 +343,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         ContainerRequest request = new ContainerRequest(plain.taskId(), plain.serviceId(), plain.serviceName(), 1, 1,
                 plain.task().toBuilder().addPorts(port).addPorts(PortConfig.newBuilder().setTargetPort(80)).build(),
                 Optional.empty());
-        HeldContainer prepared = runtime.prepare(scope, request);
+        ExistingContainer prepared = runtime.prepare(scope, request);
         assertThat(prepared.ports()).isEmpty();
         assertThat(runtime.start(prepared.container()).ports()).containsExactly(port);
         runtime.stop(prepared.container(), LONG_GRACE);
@@ -355,7 +355,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         ContainerRequest plain = request("echo at $PORT; " + UNTIL_TOLD, ContainerSpec.newBuilder());
         ContainerRequest request = new ContainerRequest(plain.taskId(), plain.serviceId(), plain.serviceName(), 1, 1,
                 plain.task(), Optional.empty(), List.of(), Optional.empty(),
-                List.of(IngressPort.newBuilder().setTargetPort(80).build()), Attachments.NONE);
+                List.of(IngressPort.newBuilder().setTargetPort(80).build()), NetworkAttachments.NONE);
         ContainerRef container = runtime.prepare(scope, request).container();
         runtime.start(container);
         InetSocketAddress endpoint = runtime.endpoint(container, PortConfig.Protocol.TCP, 80).orElseThrow();
@@ -373,7 +373,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         assertThat(old).doesNotContain("health", "ports");
         Files.writeString(plan, old);
         assertThat(runtime.inventory(scope)).singleElement().satisfies(held -> {
-            assertThat(held.health()).isEqualTo(new Health.None());
+            assertThat(held.health()).isEqualTo(new ContainerHealth.None());
             assertThat(held.ports()).isEmpty();
         });
     }
@@ -387,13 +387,13 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     }
 
     private Path image(String path, String json) throws IOException {
-        Path image = Files.createDirectories(folder.resolve("images").resolve(path));
+        Path image = Files.createDirectories(directory.resolve("images").resolve(path));
         Files.writeString(image.resolve("image.json"), json.replace('\'', '"'));
         return image;
     }
 
     private Path stateOfNode(NodeScope node) {
-        return folder.resolve(node.clusterId()).resolve(node.nodeId());
+        return directory.resolve(node.clusterId()).resolve(node.nodeId());
     }
 
     private Path file(ContainerRef container, String name) {

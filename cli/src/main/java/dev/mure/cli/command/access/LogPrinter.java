@@ -1,7 +1,7 @@
 package dev.mure.cli.command.access;
 
 import com.google.protobuf.ByteString;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.v1.Label;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogSource;
@@ -18,7 +18,7 @@ final class LogPrinter {
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSSSS'Z'").withZone(ZoneOffset.UTC);
     private static final int SHORT_ID = 12;
 
-    private final Environment environment;
+    private final CliEnvironment environment;
     private final Style style;
     private final Map<String, String> prefixes = new HashMap<>();
     /** On standard output and on standard error: the task whose line has not come to its end. */
@@ -27,7 +27,7 @@ final class LogPrinter {
     /** What the flags say. */
     record Style(boolean raw, boolean timestamps, boolean details, boolean taskIds, boolean wholeIds, boolean names) {}
 
-    LogPrinter(Environment environment, Style style) {
+    LogPrinter(CliEnvironment environment, Style style) {
         this.environment = environment;
         this.style = style;
     }

@@ -6,11 +6,11 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.Endpoints;
 import dev.mure.cli.context.ClientCredentials;
-import dev.mure.cli.context.Context;
-import dev.mure.cli.context.Contexts;
+import dev.mure.cli.context.ClusterContext;
+import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,14 +39,14 @@ final class ContextCreate implements Command {
         String name = flags.onlyArgument("NAME");
         List<String> hosts = flags.values("--host");
         if (hosts.isEmpty()) {
-            throw new WrongUsage("missing --host: where does a manager answer?");
+            throw new UsageErrors("missing --host: where does a manager answer?");
         }
         String description = flags.value("--description");
-        Context context =
-                new Context(name, description == null ? "" : description, hosts, credentials(flags));
+        ClusterContext context =
+                new ClusterContext(name, description == null ? "" : description, hosts, credentials(flags));
         // Says what is wrong with an address before anything is kept.
         Endpoints.of(context);
-        Contexts.of(invocation.environment()).create(context);
+        ContextStore.of(invocation.environment()).create(context);
         invocation.out().append(name).append('\n');
         invocation.err().append("Successfully created context \"").append(name).append("\"\n");
         return ExitCode.OK;
@@ -56,7 +56,7 @@ final class ContextCreate implements Command {
         String certificate = flags.value("--cert");
         if (certificate == null) {
             if (flags.has("--key") || flags.has("--ca")) {
-                throw new WrongUsage("--key and --ca go with --cert: name the file of the client certificate");
+                throw new UsageErrors("--key and --ca go with --cert: name the file of the client certificate");
             }
             return null;
         }
@@ -67,7 +67,7 @@ final class ContextCreate implements Command {
             return ClientCredentials.of(authority == null ? text : read("--ca", authority), text,
                     key == null ? text : read("--key", key));
         } catch (IllegalArgumentException e) {
-            throw new WrongUsage("--cert " + certificate + (authority == null ? "" : ", --ca " + authority)
+            throw new UsageErrors("--cert " + certificate + (authority == null ? "" : ", --ca " + authority)
                     + (key == null ? "" : ", --key " + key) + " can't be used: " + e.getMessage());
         }
     }
@@ -76,7 +76,7 @@ final class ContextCreate implements Command {
         try {
             return TextFile.read(Path.of(file));
         } catch (IOException e) {
-            throw new WrongUsage("can't read " + flag + " " + file + ": " + PrivateFile.reason(e));
+            throw new UsageErrors("can't read " + flag + " " + file + ": " + PrivateFile.reason(e));
         }
     }
 }

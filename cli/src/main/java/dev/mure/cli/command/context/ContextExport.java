@@ -3,11 +3,11 @@ package dev.mure.cli.command.context;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.context.Contexts;
+import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.context.PrivateFile;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,10 +27,10 @@ final class ContextExport implements Command {
     public ExitCode run(Invocation invocation) {
         List<String> arguments = invocation.flags().someArguments("NAME");
         if (arguments.size() > 2) {
-            throw new WrongUsage("unexpected argument \"" + arguments.get(2) + "\"");
+            throw new UsageErrors("unexpected argument \"" + arguments.get(2) + "\"");
         }
         String name = arguments.getFirst();
-        String json = Contexts.of(invocation.environment()).get(name).json();
+        String json = ContextStore.of(invocation.environment()).get(name).json();
         String file = arguments.size() > 1 ? arguments.get(1) : name + ".murecontext";
         if (file.equals("-")) {
             invocation.out().append(json);
@@ -39,7 +39,7 @@ final class ContextExport implements Command {
         try {
             PrivateFile.create(Path.of(file), json);
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, "can't write " + file + ": " + PrivateFile.reason(e));
+            throw new CommandException(ExitCode.FAILURE, "can't write " + file + ": " + PrivateFile.reason(e));
         }
         invocation.err().append("Written file \"").append(file).append("\"\n");
         return ExitCode.OK;

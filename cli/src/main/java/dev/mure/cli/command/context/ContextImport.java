@@ -4,12 +4,12 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.Endpoints;
-import dev.mure.cli.context.Context;
-import dev.mure.cli.context.Contexts;
+import dev.mure.cli.context.ClusterContext;
+import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.context.PrivateFile;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,20 +29,20 @@ final class ContextImport implements Command {
     public ExitCode run(Invocation invocation) {
         List<String> arguments = invocation.flags().someArguments("NAME and FILE");
         if (arguments.size() != 2) {
-            throw new WrongUsage("import takes NAME and FILE ('-' for standard input)");
+            throw new UsageErrors("import takes NAME and FILE ('-' for standard input)");
         }
         String name = arguments.get(0);
         String file = arguments.get(1);
-        Context context;
+        ClusterContext context;
         try {
-            context = Context.parse(read(file, invocation.in())).named(name);
+            context = ClusterContext.parse(read(file, invocation.in())).named(name);
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, "can't read " + file + ": " + PrivateFile.reason(e));
+            throw new CommandException(ExitCode.FAILURE, "can't read " + file + ": " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {
-            throw new CommandFailure(ExitCode.FAILURE, file + " can't be imported: " + e.getMessage());
+            throw new CommandException(ExitCode.FAILURE, file + " can't be imported: " + e.getMessage());
         }
         Endpoints.of(context);
-        Contexts.of(invocation.environment()).create(context);
+        ContextStore.of(invocation.environment()).create(context);
         invocation.out().append(name).append('\n');
         invocation.err().append("Successfully imported context \"").append(name).append("\"\n");
         return ExitCode.OK;

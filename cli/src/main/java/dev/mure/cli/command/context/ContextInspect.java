@@ -1,16 +1,16 @@
 package dev.mure.cli.command.context;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Documents;
+import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.Endpoints;
-import dev.mure.cli.context.Context;
-import dev.mure.cli.context.Contexts;
+import dev.mure.cli.context.ClusterContext;
+import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -31,14 +31,14 @@ final class ContextInspect implements Command {
         for (String name : names) {
             documents.add(document(name, invocation));
         }
-        Documents.print(invocation, documents);
+        InspectFlags.print(invocation, documents);
         return ExitCode.OK;
     }
 
-    private static Document document(String name, Invocation invocation) {
-        Document document = new Document();
+    private static TemplateObject document(String name, Invocation invocation) {
+        TemplateObject document = new TemplateObject();
         document.put("Name", name);
-        if (name.equals(Contexts.DEFAULT)) {
+        if (name.equals(ContextStore.DEFAULT)) {
             document.put("Description", ContextList.OF_DEFAULT);
             List<Object> hosts = new ArrayList<>();
             for (Endpoint endpoint : Endpoints.of(List.of(), name, invocation.environment())) {
@@ -47,7 +47,7 @@ final class ContextInspect implements Command {
             document.put("Hosts", hosts);
             return document.leaveOut("CA", "").leaveOut("Certificate", "");
         }
-        Context context = Contexts.of(invocation.environment()).get(name);
+        ClusterContext context = ContextStore.of(invocation.environment()).get(name);
         document.put("Description", context.description());
         document.put("Hosts", context.hosts());
         return context.credentials() == null

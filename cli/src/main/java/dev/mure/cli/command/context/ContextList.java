@@ -3,14 +3,14 @@ package dev.mure.cli.command.context;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.Endpoints;
-import dev.mure.cli.context.Context;
-import dev.mure.cli.context.Contexts;
+import dev.mure.cli.context.ClusterContext;
+import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.format.Listing;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ final class ContextList implements Command {
 
     @Override
     public CommandSpec spec() {
-        return Formats.declareForTables(FlagSpecs.command("[OPTIONS]", "List contexts."), "Print only names.")
+        return FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS]", "List contexts."), "Print only names.")
                 .aliases("list").build();
     }
 
@@ -30,8 +30,8 @@ final class ContextList implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        Contexts contexts = Contexts.of(invocation.environment());
-        List<String> names = new ArrayList<>(List.of(Contexts.DEFAULT));
+        ContextStore contexts = ContextStore.of(invocation.environment());
+        List<String> names = new ArrayList<>(List.of(ContextStore.DEFAULT));
         names.addAll(contexts.names());
         if (flags.isSet("--quiet") && flags.value("--format") == null) {
             for (String name : names) {
@@ -48,23 +48,23 @@ final class ContextList implements Command {
             boolean chosen = name.equals(current);
             String shown = name + (table && chosen ? " *" : "");
             try {
-                if (name.equals(Contexts.DEFAULT)) {
+                if (name.equals(ContextStore.DEFAULT)) {
                     listing.add(shown, OF_DEFAULT, defaultEndpoints(invocation), "", chosen);
                 } else {
-                    Context context = contexts.get(name);
+                    ClusterContext context = contexts.get(name);
                     listing.add(shown, context.description(), String.join(",", context.hosts()), "",
                             chosen);
                 }
-            } catch (CommandFailure e) {
+            } catch (CommandException e) {
                 listing.add(shown, "", "", e.getMessage(), chosen);
             }
         }
-        return Formats.print(listing, invocation);
+        return FormatFlags.print(listing, invocation);
     }
 
     private static String defaultEndpoints(Invocation invocation) {
         List<String> endpoints = new ArrayList<>();
-        for (Endpoint endpoint : Endpoints.of(List.of(), Contexts.DEFAULT, invocation.environment())) {
+        for (Endpoint endpoint : Endpoints.of(List.of(), ContextStore.DEFAULT, invocation.environment())) {
             endpoints.add(endpoint.toString());
         }
         return String.join(",", endpoints);

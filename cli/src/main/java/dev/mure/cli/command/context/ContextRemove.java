@@ -4,8 +4,8 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.context.Contexts;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.context.ContextStore;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -22,13 +22,13 @@ final class ContextRemove implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         List<String> names = flags.someArguments("NAME");
-        Contexts contexts = Contexts.of(invocation.environment());
+        ContextStore contexts = ContextStore.of(invocation.environment());
         for (String name : names) {
-            if (name.equals(Contexts.DEFAULT)) {
-                throw new CommandFailure(ExitCode.FAILURE, "context \"default\" can't be removed");
+            if (name.equals(ContextStore.DEFAULT)) {
+                throw new CommandException(ExitCode.FAILURE, "context \"default\" can't be removed");
             }
             if (contexts.current().equals(name) && !flags.isSet("--force")) {
-                throw new CommandFailure(ExitCode.FAILURE,
+                throw new CommandException(ExitCode.FAILURE,
                         "context \"" + name + "\" is in use, set -f flag to force remove");
             }
             contexts.remove(name);

@@ -3,7 +3,7 @@ package dev.mure.cli.command.context;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.context.Contexts;
+import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.process.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -18,7 +18,7 @@ final class ContextUse implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         String name = invocation.flags().onlyArgument("NAME");
-        Contexts.of(invocation.environment()).use(name);
+        ContextStore.of(invocation.environment()).use(name);
         invocation.out().append(name).append('\n');
         for (String variable : new String[]{"MURE_HOST", "MURE_CONTEXT"}) {
             if (invocation.environment().variable(variable) != null) {

@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The nouns {@code secret} and {@code config}. */
-public record FileCommands(Noun noun) implements CommandGroup {
+public record FileCommands(FileNoun noun) implements CommandGroup {
     @Override
     public String description() {
-        return noun == Noun.SECRET
+        return noun == FileNoun.SECRET
                 ? "Keep passwords and keys for services, and replace them."
                 : "Keep configuration files for services, and replace them.";
     }

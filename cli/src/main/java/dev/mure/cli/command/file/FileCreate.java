@@ -4,7 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.Labels;
+import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.CreateFileRequest;
 import dev.mure.v1.CreateFileResponse;
@@ -13,7 +13,7 @@ import java.util.Objects;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure secret create} and {@code mure config create}. */
-record FileCreate(Noun noun) implements Command {
+record FileCreate(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NAME FILE|-",
@@ -32,7 +32,7 @@ record FileCreate(Noun noun) implements Command {
                 .setRequest(invocation.newRequest(0))
                 .setKind(noun.kind())
                 .setName(input.name())
-                .addAllLabels(Labels.change(List.of(), List.of(), flags.values("--label"), "--label"))
+                .addAllLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label"), "--label"))
                 .setData(input.read(noun, invocation))
                 .setTemplateDriver(Objects.requireNonNullElse(flags.value("--template-driver"), ""))
                 .build();

@@ -3,9 +3,9 @@ package dev.mure.cli.command.file;
 import com.google.protobuf.ByteString;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.PrivateFile;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -22,29 +22,29 @@ record FileInput(String name, String file) {
 
     static FileInput of(List<String> arguments) {
         if (arguments.size() < 2) {
-            throw new WrongUsage(
+            throw new UsageErrors(
                     "missing argument: " + (arguments.isEmpty() ? "NAME" : "FILE, or - for standard input"));
         }
         if (arguments.size() > 2) {
-            throw new WrongUsage("unexpected argument \"" + arguments.get(2) + "\": there are only NAME and FILE");
+            throw new UsageErrors("unexpected argument \"" + arguments.get(2) + "\": there are only NAME and FILE");
         }
         return new FileInput(arguments.getFirst(), arguments.get(1));
     }
 
-    ByteString read(Noun noun, Invocation invocation) {
+    ByteString read(FileNoun noun, Invocation invocation) {
         byte[] bytes;
         try (InputStream in = file.equals("-") ? invocation.in() : Files.newInputStream(Path.of(file))) {
             bytes = in.readNBytes(noun.maxBytes() + 1);
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, what() + " can't be read: " + PrivateFile.reason(e));
+            throw new CommandException(ExitCode.FAILURE, what() + " can't be read: " + PrivateFile.reason(e));
         }
         if (bytes.length == 0 || bytes.length > noun.maxBytes()) {
-            throw new CommandFailure(ExitCode.FAILURE,
+            throw new CommandException(ExitCode.FAILURE,
                     what() + (bytes.length == 0 ? " is empty" : " is too large") + ": a " + noun.word()
                             + " has 1 to " + noun.maxBytes() + " bytes");
         }
         ByteString content = ByteString.copyFrom(bytes);
-        if (noun == Noun.SECRET && isOneLineWithNewline(content)) {
+        if (noun == FileNoun.SECRET && isOneLineWithNewline(content)) {
             invocation.warn(List.of(what() + " ends with a newline, which is part of the secret: to leave it out, use"
                     + " printf %s instead of echo"));
         }

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.file;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Documents;
+import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
@@ -20,13 +20,13 @@ import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure secret inspect}, which never tells what is in it, and {@code mure config inspect}, which does. */
-record FileInspect(Noun noun) implements Command {
+record FileInspect(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
-        return StaleReads.declare(Documents.declare(
+        return StaleReads.declare(InspectFlags.declare(
                 FlagSpecs.command("[OPTIONS] " + noun.label() + " [" + noun.label() + "...]",
                         "Show all about one or more " + noun.word() + "s"
-                                + (noun == Noun.SECRET ? " but what is in them." : ".")),
+                                + (noun == FileNoun.SECRET ? " but what is in them." : ".")),
                 "{{.Spec.Name}}")).build();
     }
 
@@ -34,7 +34,7 @@ record FileInspect(Noun noun) implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         List<String> names = flags.someArguments(noun.label());
-        boolean pretty = Documents.isPretty(flags);
+        boolean pretty = InspectFlags.isPretty(flags);
         List<String> errors = new ArrayList<>();
         List<Object> documents = new ArrayList<>();
         for (String name : names) {
@@ -57,7 +57,7 @@ record FileInspect(Noun noun) implements Command {
             }
         }
         if (!pretty) {
-            Documents.print(invocation, documents);
+            InspectFlags.print(invocation, documents);
         }
         for (String error : errors) {
             invocation.err().append("mure: ").append(error).append('\n');
@@ -67,7 +67,7 @@ record FileInspect(Noun noun) implements Command {
 
     /** Docker's lines, which has tabs for configs and blanks for secrets. */
     private String pretty(FileView file) {
-        boolean secret = noun == Noun.SECRET;
+        boolean secret = noun == FileNoun.SECRET;
         StringBuilder text = new StringBuilder();
         text.append(secret ? "ID:              " : "ID:\t\t\t").append(file.getId());
         text.append(secret ? "\nName:              " : "\nName:\t\t\t").append(file.getName());

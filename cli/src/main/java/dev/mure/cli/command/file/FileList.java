@@ -1,10 +1,10 @@
 package dev.mure.cli.command.file;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.HumanDuration;
@@ -22,11 +22,11 @@ import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure secret ls} and {@code mure config ls}. */
-record FileList(Noun noun) implements Command {
+record FileList(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(
-                Formats.declareForLists(FlagSpecs.command("[OPTIONS]", "List " + noun.word() + "s."),
+                FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List " + noun.word() + "s."),
                         "id, label, name"))
                 .aliases("list")
                 .build();
@@ -36,7 +36,7 @@ record FileList(Noun noun) implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        Filters filters = new Filters(flags, "id", "label", "name");
+        FilterFlag filters = new FilterFlag(flags, "id", "label", "name");
         ListFilesResponse response = invocation.client().call(ListFilesRequest.newBuilder().setKind(noun.kind())
                 .setConsistency(StaleReads.consistency(flags)).build(), ListFilesResponse.getDefaultInstance());
         StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
@@ -54,12 +54,12 @@ record FileList(Noun noun) implements Command {
             }
             return ExitCode.OK;
         }
-        return Formats.print(listing(files, invocation.environment().time().now()), invocation);
+        return FormatFlags.print(listing(files, invocation.environment().time().now()), invocation);
     }
 
     private Listing listing(List<FileView> files, Instant now) {
         Listing listing = new Listing(List.of(new Listing.Column("ID", "ID"), new Listing.Column("Name", "NAME"),
-                new Listing.Column("Driver", "DRIVER", noun == Noun.SECRET),
+                new Listing.Column("Driver", "DRIVER", noun == FileNoun.SECRET),
                 new Listing.Column("CreatedAt", "CREATED"), new Listing.Column("UpdatedAt", "UPDATED"),
                 new Listing.Column("Labels", "LABELS", false)));
         for (FileView file : files) {

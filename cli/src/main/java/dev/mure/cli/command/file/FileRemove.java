@@ -10,7 +10,7 @@ import dev.mure.v1.RemoveFileResponse;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure secret rm} and {@code mure config rm}. */
-record FileRemove(Noun noun) implements Command {
+record FileRemove(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command(noun.label() + " [" + noun.label() + "...]",

@@ -4,8 +4,8 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.Labels;
-import dev.mure.cli.command.following.Following;
+import dev.mure.cli.command.LabelEdits;
+import dev.mure.cli.command.following.FollowOptions;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.UpdateFileRequest;
 import dev.mure.v1.UpdateFileResponse;
@@ -15,7 +15,7 @@ import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure secret update} and {@code mure config update}, which Docker does not have. */
-record FileUpdate(Noun noun) implements Command {
+record FileUpdate(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] " + noun.label() + " [FILE|-]",
@@ -39,7 +39,7 @@ record FileUpdate(Noun noun) implements Command {
         UpdateFileRequest.Builder request = UpdateFileRequest.newBuilder()
                 .setKind(noun.kind())
                 .setFile(name)
-                .addAllAddLabels(Labels.change(List.of(), List.of(), flags.values("--label-add"), "--label-add"))
+                .addAllAddLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label-add"), "--label-add"))
                 .addAllRemoveLabels(flags.values("--label-rm"));
         if (content) {
             request.setData(FileInput.of(flags.arguments()).read(noun, invocation));
@@ -54,7 +54,7 @@ record FileUpdate(Noun noun) implements Command {
         ExitCode exitCode = ExitCode.OK;
         for (UpdatedService service : response.getServicesList()) {
             invocation.out().append(service.getName()).append('\n');
-            ExitCode ended = Following.of(invocation, service.getName(), UpdateServiceResponse.newBuilder()
+            ExitCode ended = FollowOptions.of(invocation, service.getName(), UpdateServiceResponse.newBuilder()
                     .setId(service.getId())
                     .setEffect(UpdateServiceResponse.Effect.NEW_REVISION)
                     .setRevision(service.getRevision())

@@ -1,17 +1,17 @@
 package dev.mure.cli.command.importing;
 
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.importing.plan.Findings;
+import dev.mure.cli.command.importing.plan.PlanFindings;
 import dev.mure.cli.command.importing.plan.ImportPlan;
-import dev.mure.cli.command.importing.plan.Move;
-import dev.mure.cli.command.importing.plan.MureSide;
-import dev.mure.cli.command.importing.plan.ReturnPlan;
-import dev.mure.cli.command.importing.plan.Step;
-import dev.mure.cli.command.importing.plan.SwarmSide;
+import dev.mure.cli.command.importing.plan.ServiceMove;
+import dev.mure.cli.command.importing.plan.MureInventory;
+import dev.mure.cli.command.importing.plan.ReverseImportPlan;
+import dev.mure.cli.command.importing.plan.ImportStep;
+import dev.mure.cli.command.importing.plan.SwarmInventory;
 import dev.mure.cli.command.service.ImageFlags;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.Interrupts;
+import dev.mure.cli.process.InterruptHooks;
 import dev.mure.node.registry.RegistryName;
 import dev.mure.v1.RegistryLogin;
 import java.util.HashMap;
@@ -26,12 +26,12 @@ final class ImportRun {
             "services may be stopped: type the command again to go on, or with --back to undo it";
 
     private final Invocation invocation;
-    private final Handover handover;
-    private final SwarmSide swarm;
-    private final MureSide mure;
+    private final StepExecutor handover;
+    private final SwarmInventory swarm;
+    private final MureInventory mure;
     private final boolean onlyPlan;
 
-    ImportRun(Invocation invocation, Handover handover) {
+    ImportRun(Invocation invocation, StepExecutor handover) {
         this.invocation = invocation;
         this.handover = handover;
         this.swarm = handover.swarm();
@@ -41,7 +41,7 @@ final class ImportRun {
 
     /** @param wanted names of services or stacks; empty for all */
     ExitCode forth(List<String> wanted) {
-        List<String> returning = ReturnPlan.unfinished(swarm, wanted);
+        List<String> returning = ReverseImportPlan.unfinished(swarm, wanted);
         if (!returning.isEmpty()) {
             invocation.warn(
                     List.of("the way back of " + String.join(", ", returning) + " was cut off: this run only ends it"));
@@ -51,8 +51,8 @@ final class ImportRun {
         ImportPlan plan = new ImportPlan(swarm, mure, wanted);
         Map<String, RegistryLogin> logins = logins(plan);
         handover.destination().tryOut(plan);
-        List<Step> steps = plan.steps();
-        List<List<Move>> moves = steps.stream().map(Step::moves).toList();
+        List<ImportStep> steps = plan.steps();
+        List<List<ServiceMove>> moves = steps.stream().map(ImportStep::moves).toList();
         present(moves, plan.findings());
         if (!onlyPlan) {
             plan.labels().forEach(handover.destination()::label);
@@ -63,7 +63,7 @@ final class ImportRun {
 
     /** @param wanted names of services or stacks; empty for all */
     ExitCode back(List<String> wanted) {
-        ReturnPlan plan = new ReturnPlan(swarm, mure, wanted);
+        ReverseImportPlan plan = new ReverseImportPlan(swarm, mure, wanted);
         present(plan.steps(), plan.findings());
         if (!onlyPlan) {
             carryOut(plan.steps(), number -> toSwarm(plan.steps().get(number)));
@@ -74,7 +74,7 @@ final class ImportRun {
     /** Swarm gives out logins no more than secrets. The move needs none, since each node has its image; other nodes may, later. */
     private Map<String, RegistryLogin> logins(ImportPlan plan) {
         Map<String, RegistryLogin> logins = new HashMap<>();
-        plan.steps().stream().flatMap(step -> step.services().stream()).map(Destination::registryOf).distinct()
+        plan.steps().stream().flatMap(step -> step.services().stream()).map(TargetCluster::registryOf).distinct()
                 .forEach(registry -> {
                     if (invocation.flags().isSet("--with-registry-auth")) {
                         ImageFlags.storedLogin(invocation.environment(), registry)
@@ -89,49 +89,49 @@ final class ImportRun {
     }
 
     /** Ends the run if something is in the way. */
-    private void present(List<List<Move>> steps, Findings findings) {
+    private void present(List<List<ServiceMove>> steps, PlanFindings findings) {
         boolean forced = invocation.flags().isSet("--force");
-        invocation.out().append(PlanText.of(swarm, steps, findings.notes(forced))).flush();
+        invocation.out().append(ImportPlanText.of(swarm, steps, findings.notes(forced))).flush();
         List<String> blockers = findings.blockers(forced);
         invocation.warn(blockers);
         if (!blockers.isEmpty()) {
-            throw new CommandFailure(ExitCode.FAILURE, "nothing was changed");
+            throw new CommandException(ExitCode.FAILURE, "nothing was changed");
         }
         if (steps.isEmpty() || onlyPlan) {
             invocation.out().append(steps.isEmpty() ? "Nothing to move.\n" : "Nothing is in the way.\n");
         }
     }
 
-    private void carryOut(List<List<Move>> steps, IntConsumer step) {
-        try (Interrupts.Registration _ = invocation.environment().interrupts().before(() -> {
+    private void carryOut(List<List<ServiceMove>> steps, IntConsumer step) {
+        try (InterruptHooks.Registration _ = invocation.environment().interrupts().before(() -> {
             invocation.warn(List.of(AGAIN));
             invocation.err().flush();
         })) {
             for (int i = 0; i < steps.size(); i++) {
-                invocation.out().append(PlanText.heading(i + 1, steps.size(), steps.get(i)));
+                invocation.out().append(ImportPlanText.heading(i + 1, steps.size(), steps.get(i)));
                 step.accept(i);
             }
         }
     }
 
-    private void toMure(Step step, Map<String, RegistryLogin> logins) {
+    private void toMure(ImportStep step, Map<String, RegistryLogin> logins) {
         try {
             handover.toMure(step, logins);
-        } catch (Setback e) {
+        } catch (StepFailedException e) {
             invocation.warn(List.of(e.getMessage()));
             invocation.err().flush();
             toSwarm(step.moves());
-            throw new CommandFailure(ExitCode.ROLLED_BACK, "this step was taken back; those before it stay in Mure");
-        } catch (CommandFailure e) {
-            throw new CommandFailure(ExitCode.OUTCOME_UNKNOWN, e.getMessage() + "; " + AGAIN);
+            throw new CommandException(ExitCode.ROLLED_BACK, "this step was taken back; those before it stay in Mure");
+        } catch (CommandException e) {
+            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, e.getMessage() + "; " + AGAIN);
         }
     }
 
-    private void toSwarm(List<Move> moves) {
+    private void toSwarm(List<ServiceMove> moves) {
         try {
             handover.toSwarm(moves);
-        } catch (CommandFailure e) {
-            throw new CommandFailure(ExitCode.ROLLBACK_FAILED,
+        } catch (CommandException e) {
+            throw new CommandException(ExitCode.ROLLBACK_FAILED,
                     e.getMessage() + "; the way back goes on with: " + swarm.wayBack(moves.getFirst().service()));
         }
     }

@@ -2,8 +2,8 @@ package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
-import dev.mure.cli.command.Program;
-import dev.mure.cli.command.lab.fault.Fault;
+import dev.mure.cli.command.CommandDispatcher;
+import dev.mure.cli.command.lab.fault.FaultAction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The noun {@code lab}. */
 public final class LabCommands implements CommandGroup {
-    private final Program program;
+    private final CommandDispatcher program;
 
     /** @param program runs the commands of scripts */
-    public LabCommands(Program program) {
+    public LabCommands(CommandDispatcher program) {
         this.program = program;
     }
 
@@ -26,7 +26,7 @@ public final class LabCommands implements CommandGroup {
     @Override
     public List<String> verbs() {
         List<String> verbs = new ArrayList<>(List.of("start"));
-        Stream.of(Fault.Kind.values()).map(Fault.Kind::verb).forEach(verbs::add);
+        Stream.of(FaultAction.Kind.values()).map(FaultAction.Kind::verb).forEach(verbs::add);
         verbs.addAll(List.of("status", "run", "stop"));
         return verbs;
     }
@@ -38,7 +38,7 @@ public final class LabCommands implements CommandGroup {
             case "status" -> new LabStatus();
             case "run" -> new LabRun(program);
             case "stop" -> new LabStop();
-            default -> Fault.Kind.named(name).map(LabFault::new).orElse(null);
+            default -> FaultAction.Kind.named(name).map(LabFault::new).orElse(null);
         };
     }
 }

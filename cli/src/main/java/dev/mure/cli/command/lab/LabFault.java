@@ -2,14 +2,14 @@ package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.lab.fault.Fault;
+import dev.mure.cli.command.lab.fault.FaultAction;
 import dev.mure.cli.process.ExitCode;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure lab kill} and the other verbs that do something to a lab. */
-record LabFault(Fault.Kind kind) implements Command {
+record LabFault(FaultAction.Kind kind) implements Command {
     @Override
     public CommandSpec spec() {
         CommandSpec spec = NamedLab.command(kind.synopsis(), kind.description(), "",
@@ -19,14 +19,14 @@ record LabFault(Fault.Kind kind) implements Command {
                         + "Says what you should see; 'mure lab status' tells whether it is so.")
                 .build();
         // -1h is no flag.
-        spec.parser().unmatchedOptionsArePositionalParams(kind == Fault.Kind.CLOCK);
+        spec.parser().unmatchedOptionsArePositionalParams(kind == FaultAction.Kind.CLOCK);
         return spec;
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         List<String> words = Stream.concat(Stream.of(kind.verb()), invocation.flags().arguments().stream()).toList();
-        Fault _ = Fault.parse(words);
+        FaultAction _ = FaultAction.parse(words);
         NamedLab lab = NamedLab.of(invocation);
         lab.print(lab.ask(words));
         return ExitCode.OK;

@@ -2,12 +2,12 @@ package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.Program;
+import dev.mure.cli.command.CommandDispatcher;
 import dev.mure.cli.process.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure lab run}. */
-record LabRun(Program program) implements Command {
+record LabRun(CommandDispatcher program) implements Command {
     @Override
     public CommandSpec spec() {
         return NamedLab.command("SCRIPT|-", "Do a series of faults and commands, each at its time.", "",

@@ -1,8 +1,8 @@
 package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.lab.fault.Fault;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.command.lab.fault.FaultAction;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.docker.InvalidTextException;
 import dev.mure.docker.ShellWords;
 import dev.mure.node.TextFile;
@@ -58,9 +58,9 @@ record LabScript(List<Step> steps) {
             return parse(file,
                     file.equals("-") ? TextFile.read(standardInput, TextFile.MAX_BYTES) : TextFile.read(Path.of(file)));
         } catch (NoSuchFileException e) {
-            throw new WrongUsage("no such script: " + file);
+            throw new UsageErrors("no such script: " + file);
         } catch (IOException | InvalidPathException e) {
-            throw new WrongUsage("cannot read " + file + ": " + e.getMessage());
+            throw new UsageErrors("cannot read " + file + ": " + e.getMessage());
         }
     }
 
@@ -76,13 +76,13 @@ record LabScript(List<Step> steps) {
                 steps.add(step(place, lines.get(i),
                         steps.isEmpty() ? Duration.ZERO : steps.getLast().at));
             } catch (InvalidTextException e) {
-                throw new WrongUsage(place + ": expected " + e.expected());
-            } catch (WrongUsage e) {
-                throw new WrongUsage(place + ": " + e.getMessage());
+                throw new UsageErrors(place + ": expected " + e.expected());
+            } catch (UsageErrors e) {
+                throw new UsageErrors(place + ": " + e.getMessage());
             }
         }
         if (steps.isEmpty()) {
-            throw new WrongUsage(file + " has no steps");
+            throw new UsageErrors(file + " has no steps");
         }
         return new LabScript(steps);
     }
@@ -94,7 +94,7 @@ record LabScript(List<Step> steps) {
         boolean relative = time.startsWith("+");
         Duration at = relative ? before : time(time);
         if (at.compareTo(before) < 0) {
-            throw new WrongUsage(time + " is before the line above: times count from the script's beginning,"
+            throw new UsageErrors(time + " is before the line above: times count from the script's beginning,"
                     + " or with a + from that line");
         }
         return new Step(place, at, relative ? time(time.substring(1)) : Duration.ZERO, text, action(text));
@@ -107,7 +107,7 @@ record LabScript(List<Step> steps) {
         }
         List<String> words = ShellWords.split(text);
         if (words.isEmpty()) {
-            throw new WrongUsage("expected a command after the time");
+            throw new UsageErrors("expected a command after the time");
         }
         return switch (words.getFirst()) {
             case "mure", "echo" -> command(words, false);
@@ -115,14 +115,14 @@ record LabScript(List<Step> steps) {
             case "load" -> load(words);
             case "status" -> {
                 if (words.size() > 1 && !words.equals(List.of("status", "--wait"))) {
-                    throw new WrongUsage("expected 'status' or 'status --wait'");
+                    throw new UsageErrors("expected 'status' or 'status --wait'");
                 }
                 yield new Action.Look(words.size() > 1);
             }
-            case "start", "stop", "run" -> throw new WrongUsage(
+            case "start", "stop", "run" -> throw new UsageErrors(
                     "'" + words.getFirst() + "' can't be in a script, which works on a lab that runs");
             default -> {
-                Fault _ = Fault.parse(words);
+                FaultAction _ = FaultAction.parse(words);
                 yield new Action.Inflict(words);
             }
         };
@@ -132,12 +132,12 @@ record LabScript(List<Step> steps) {
         boolean piped = line.indexOf("echo") == 0;
         int pipe = piped ? line.indexOf("|") : -1;
         if (piped && pipe < 0) {
-            throw new WrongUsage("expected 'echo TEXT | mure COMMAND'; to print something, write 'say TEXT'");
+            throw new UsageErrors("expected 'echo TEXT | mure COMMAND'; to print something, write 'say TEXT'");
         }
         List<String> words = line.subList(pipe + 1, line.size());
         if (words.size() < 2 || !words.getFirst().equals("mure") || words.get(1).equals("lab")
                 || words.get(1).startsWith("-")) {
-            throw new WrongUsage(
+            throw new UsageErrors(
                     "expected a command for the lab's cluster, such as 'mure service ls'; faults stand without 'mure lab'");
         }
         return new Action.Type(words.subList(1, words.size()),
@@ -153,7 +153,7 @@ record LabScript(List<Step> steps) {
     private static Action load(List<String> words) {
         int port = words.size() == 2 && words.get(1).matches("[0-9]{1,5}") ? Integer.parseInt(words.get(1)) : 0;
         if (port < 1 || port > MAX_PORT) {
-            throw new WrongUsage("expected 'load PORT' with a published port, such as 'load 8080'");
+            throw new UsageErrors("expected 'load PORT' with a published port, such as 'load 8080'");
         }
         return new Action.BeginLoad(port);
     }

@@ -3,10 +3,10 @@ package dev.mure.cli.command.lab;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.lab.keeper.Keeper;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.command.lab.keeper.LabDaemon;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.Interrupts;
+import dev.mure.cli.process.InterruptHooks;
 import dev.mure.lab.Distribution;
 import dev.mure.lab.Lab;
 import dev.mure.lab.LabFailure;
@@ -41,25 +41,25 @@ final class LabStart implements Command {
         NamedLab lab = NamedLab.of(invocation);
         int managers = count(flags, "--managers", 1, Lab.MOST_MANAGERS);
         int agents = count(flags, "--agents", 0, Lab.MOST_AGENTS);
-        Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandFailure(ExitCode.FAILURE,
+        Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
                 "a lab has managers and agents: start it with the launcher bin/mure"));
-        Keeper.Setup setup = new Keeper.Setup(lab.name(), managers, agents, distribution);
-        Interrupts interrupts = invocation.environment().interrupts();
+        LabDaemon.Setup setup = new LabDaemon.Setup(lab.name(), managers, agents, distribution);
+        InterruptHooks interrupts = invocation.environment().interrupts();
         try {
             if (flags.isSet(KEEPER)) {
                 // If whoever waits for that has gone, to say it fails, and the lab ends.
-                Keeper.keep(setup, interrupts,
+                LabDaemon.keep(setup, interrupts,
                         _ -> invocation.out().append(READY + "\n").flush());
             } else if (flags.isSet("--foreground")) {
                 interruptWithoutParent(Thread.currentThread());
-                Keeper.keep(setup, interrupts, lab::print);
+                LabDaemon.keep(setup, interrupts, lab::print);
             } else {
                 inBackground(setup, interrupts);
-                lab.print(lab.ask(List.of(Keeper.WELCOME)));
+                lab.print(lab.ask(List.of(LabDaemon.WELCOME)));
             }
             return ExitCode.OK;
         } catch (IOException | UncheckedIOException | LabFailure e) {
-            throw new CommandFailure(ExitCode.FAILURE, LabFailure.line(e));
+            throw new CommandException(ExitCode.FAILURE, LabFailure.line(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ExitCode.INTERRUPTED;
@@ -85,16 +85,16 @@ final class LabStart implements Command {
     }
 
     /** Returns when the lab is ready. Each of the keeper's waits has a deadline, so this one has too. */
-    static void inBackground(Keeper.Setup setup, Interrupts interrupts) throws IOException {
+    static void inBackground(LabDaemon.Setup setup, InterruptHooks interrupts) throws IOException {
         Process keeper = new ProcessBuilder("setsid", setup.distribution().launcher().toString(), "lab", "start",
                 KEEPER, "--name=" + setup.name(), "--managers=" + setup.managers(), "--agents=" + setup.agents())
                 .redirectErrorStream(true).start();
-        try (Interrupts.Registration _ = interrupts.before(keeper::destroy);
+        try (InterruptHooks.Registration _ = interrupts.before(keeper::destroy);
                 BufferedReader said = keeper.inputReader()) {
             String failure = "the lab was killed while it started";
             for (String line = said.readLine(); !READY.equals(line); line = said.readLine()) {
                 if (line == null) {
-                    throw new CommandFailure(ExitCode.FAILURE, failure);
+                    throw new CommandException(ExitCode.FAILURE, failure);
                 }
                 failure = line.startsWith("\t") ? failure : line.replaceFirst("^mure: ", "");
             }

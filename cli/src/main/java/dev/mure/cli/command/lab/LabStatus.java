@@ -2,9 +2,9 @@ package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.lab.keeper.Answer;
-import dev.mure.cli.command.lab.keeper.Keeper;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.command.lab.keeper.LabResponse;
+import dev.mure.cli.command.lab.keeper.LabDaemon;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
 import dev.mure.node.Deadline;
@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure lab status}. */
 final class LabStatus implements Command {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration PAUSE = Duration.ofMillis(250);
 
     @Override
@@ -33,15 +33,15 @@ final class LabStatus implements Command {
 
     static void show(NamedLab lab, boolean wait) {
         TimeSource time = lab.environment().time();
-        Deadline deadline = Deadline.in(PATIENCE, time::nanoTime);
-        Answer status = lab.ask(List.of(Keeper.STATUS));
+        Deadline deadline = Deadline.in(TIMEOUT, time::nanoTime);
+        LabResponse status = lab.ask(List.of(LabDaemon.STATUS));
         while (wait && !status.unseen().isEmpty() && !deadline.isOver()) {
             time.pause(PAUSE);
-            status = lab.ask(List.of(Keeper.STATUS));
+            status = lab.ask(List.of(LabDaemon.STATUS));
         }
         lab.print(status);
         if (wait && !status.unseen().isEmpty()) {
-            throw new CommandFailure(ExitCode.FAILURE, "not seen within a minute: " + status.unseen());
+            throw new CommandException(ExitCode.FAILURE, "not seen within a minute: " + status.unseen());
         }
     }
 }

@@ -2,7 +2,7 @@ package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.lab.keeper.Keeper;
+import dev.mure.cli.command.lab.keeper.LabDaemon;
 import dev.mure.cli.command.lab.keeper.LabReport;
 import dev.mure.cli.command.lab.keeper.LabSocket;
 import dev.mure.cli.process.ExitCode;
@@ -22,7 +22,7 @@ final class LabStop implements Command {
     public ExitCode run(Invocation invocation) {
         invocation.flags().noArguments();
         NamedLab lab = NamedLab.of(invocation);
-        lab.print(LabSocket.find(lab.name()).isEmpty() ? LabReport.stopped(false) : lab.ask(List.of(Keeper.STOP)));
+        lab.print(LabSocket.find(lab.name()).isEmpty() ? LabReport.stopped(false) : lab.ask(List.of(LabDaemon.STOP)));
         return ExitCode.OK;
     }
 }

@@ -3,16 +3,16 @@ package dev.mure.cli.command.lab;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.lab.keeper.Answer;
+import dev.mure.cli.command.lab.keeper.LabResponse;
 import dev.mure.cli.command.lab.keeper.LabSocket;
-import dev.mure.cli.process.CommandFailure;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
 import java.util.List;
 import java.util.Objects;
 
 /** The lab that a command is about, and how its answers are printed. */
-record NamedLab(String name, boolean json, Environment environment) {
+record NamedLab(String name, boolean json, CliEnvironment environment) {
     private static final String DEFAULT = "default";
 
     /** Begins a command with the flags that all have. */
@@ -33,15 +33,15 @@ record NamedLab(String name, boolean json, Environment environment) {
         return new NamedLab(name, invocation.flags().isSet("--json"), invocation.environment());
     }
 
-    Answer ask(List<String> order) {
+    LabResponse ask(List<String> order) {
         return LabSocket.find(name).stream().findFirst()
-                .orElseThrow(() -> new CommandFailure(ExitCode.UNREACHABLE, name.equals(DEFAULT)
+                .orElseThrow(() -> new CommandException(ExitCode.UNREACHABLE, name.equals(DEFAULT)
                         ? "you have no lab: start one with 'mure lab start'"
                         : "you have no lab '" + name + "': start it with 'mure lab start --name " + name + "'"))
                 .ask(order);
     }
 
-    void print(Answer answer) {
+    void print(LabResponse answer) {
         environment.out().append(json ? answer.json() : answer.text()).flush();
     }
 }

@@ -2,12 +2,12 @@ package dev.mure.cli.command.lab;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.mure.cli.command.Program;
+import dev.mure.cli.command.CommandDispatcher;
 import dev.mure.cli.command.lab.LabScript.Action;
 import dev.mure.cli.command.lab.LabScript.Step;
-import dev.mure.cli.command.lab.keeper.Keeper;
-import dev.mure.cli.process.CommandFailure;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.command.lab.keeper.LabDaemon;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
@@ -26,18 +26,18 @@ final class ScriptRun {
     private static final Set<ExitCode> NEVER_EXPECTED = Set.of(ExitCode.OK, ExitCode.WRONG_USAGE, ExitCode.BUG);
 
     private final NamedLab lab;
-    private final Program program;
-    private final Environment environment;
-    private final Map<Integer, Load> loads = new LinkedHashMap<>();
+    private final CommandDispatcher program;
+    private final CliEnvironment environment;
+    private final Map<Integer, LoadGenerator> loads = new LinkedHashMap<>();
 
-    private ScriptRun(NamedLab lab, Program program) {
+    private ScriptRun(NamedLab lab, CommandDispatcher program) {
         this.lab = lab;
         this.program = program;
         this.environment = environmentIn(lab);
     }
 
     /** Throws at the first step that fails. */
-    static void run(LabScript script, NamedLab lab, Program program) {
+    static void run(LabScript script, NamedLab lab, CommandDispatcher program) {
         ScriptRun run = new ScriptRun(lab, program);
         run.checkFaults(script.steps());
         try {
@@ -48,11 +48,11 @@ final class ScriptRun {
     }
 
     /** With {@code --json} standard output is for the lab's answers alone. */
-    private static Environment environmentIn(NamedLab lab) {
-        Environment own =
-                lab.environment().with("MURE_HOST", lab.ask(List.of(Keeper.HOSTS)).text()).with("MURE_CONTEXT", "");
+    private static CliEnvironment environmentIn(NamedLab lab) {
+        CliEnvironment own =
+                lab.environment().with("MURE_HOST", lab.ask(List.of(LabDaemon.HOSTS)).text()).with("MURE_CONTEXT", "");
         return lab.json()
-                ? new Environment(own.in(), own.err(), own.err(), own.variables(), own.time(), own.ids(), Screen.NONE,
+                ? new CliEnvironment(own.in(), own.err(), own.err(), own.variables(), own.time(), own.ids(), Screen.NONE,
                         own.interrupts())
                 : own;
     }
@@ -61,7 +61,7 @@ final class ScriptRun {
         Set<List<String>> checked = new HashSet<>();
         for (Step step : steps) {
             if (step.action() instanceof Action.Inflict(List<String> fault) && checked.add(fault)) {
-                at(step, () -> lab.ask(Stream.concat(Stream.of(Keeper.CHECK), fault.stream()).toList()));
+                at(step, () -> lab.ask(Stream.concat(Stream.of(LabDaemon.CHECK), fault.stream()).toList()));
             }
         }
     }
@@ -84,19 +84,19 @@ final class ScriptRun {
             case Action.Inflict(List<String> fault) -> lab.print(lab.ask(fault));
             case Action.Look(boolean waits) -> LabStatus.show(lab, waits);
             case Action.Say(String text) -> print("\n" + text);
-            case Action.BeginLoad(int port) -> loads.computeIfAbsent(port, Load::begin);
+            case Action.BeginLoad(int port) -> loads.computeIfAbsent(port, LoadGenerator::begin);
             case Action.Type command -> type(command);
         }
     }
 
     private void type(Action.Type command) {
-        Environment piped = command.input()
+        CliEnvironment piped = command.input()
                 .map(text -> environment.reading(new ByteArrayInputStream(text.getBytes(UTF_8)))).orElse(environment);
         ExitCode exitCode = program.run(piped, command.arguments().toArray(String[]::new));
         if (command.fails() ? NEVER_EXPECTED.contains(exitCode) : exitCode != ExitCode.OK) {
             throw exitCode == ExitCode.OK
-                    ? new CommandFailure(ExitCode.FAILURE, "the command succeeded, and '!' says that it fails")
-                    : new CommandFailure(exitCode, "the command ended with " + exitCode);
+                    ? new CommandException(ExitCode.FAILURE, "the command succeeded, and '!' says that it fails")
+                    : new CommandException(exitCode, "the command ended with " + exitCode);
         }
     }
 
@@ -107,8 +107,8 @@ final class ScriptRun {
     private static void at(Step step, Runnable action) {
         try {
             action.run();
-        } catch (CommandFailure e) {
-            throw new CommandFailure(e.exitCode(), step.place() + ": " + e.getMessage());
+        } catch (CommandException e) {
+            throw new CommandException(e.exitCode(), step.place() + ": " + e.getMessage());
         }
     }
 }

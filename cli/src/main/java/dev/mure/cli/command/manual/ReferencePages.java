@@ -23,21 +23,21 @@ final class ReferencePages {
     }
 
     /** By the names of their files. */
-    static Map<String, String> of(Described root) {
+    static Map<String, String> of(CommandDescription root) {
         Map<String, String> pages = new LinkedHashMap<>();
         pages.put("README.md", new ReferencePages("Reference").index(root));
         root.commands().forEach(command -> pages.put(command.word() + ".md",
                 new ReferencePages(command.name()).commands(command)));
-        pages.put("exit-codes.md", new ReferencePages("Exit codes").glossaries(Surroundings.exitCodes(root),
+        pages.put("exit-codes.md", new ReferencePages("Exit codes").glossaries(EnvironmentReference.exitCodes(root),
                 "Scripts can rest on these numbers. 'mure exec' ends with the code of the command that it ran."));
-        pages.put("variables.md", new ReferencePages("Environment variables").glossaries(Surroundings.VARIABLES,
+        pages.put("variables.md", new ReferencePages("Environment variables").glossaries(EnvironmentReference.VARIABLES,
                 "What Mure's own programs read. A flag goes before a variable."));
-        pages.put("files.md", new ReferencePages("Files, sockets and ports").glossaries(Surroundings.PLACES,
+        pages.put("files.md", new ReferencePages("Files, sockets and ports").glossaries(EnvironmentReference.PLACES,
                 "As the packages have them. The services log to the journal: 'journalctl -u mure-manager -u mure-agent'."));
         return pages;
     }
 
-    private String index(Described root) {
+    private String index(CommandDescription root) {
         page.append("""
 
                 The commands below; [exit codes](exit-codes.md); [environment variables](variables.md); [files, sockets and ports](files.md).
@@ -52,19 +52,19 @@ final class ReferencePages {
         return page.toString();
     }
 
-    private String commands(Described first) {
+    private String commands(CommandDescription first) {
         command(first);
         if (!first.commands().isEmpty()) {
             list(first.commands(), "#mure-" + first.word() + "-%s");
         }
-        for (Described command : first.descendants()) {
+        for (CommandDescription command : first.descendants()) {
             page.append("\n## ").append(command.name()).append('\n');
             command(command);
         }
         return page.toString();
     }
 
-    private void command(Described command) {
+    private void command(CommandDescription command) {
         synopsis(command);
         paragraphs(command.description());
         if (!command.aliases().isEmpty()) {
@@ -74,18 +74,18 @@ final class ReferencePages {
         paragraphs(command.footer());
     }
 
-    private void synopsis(Described command) {
+    private void synopsis(CommandDescription command) {
         page.append("\n```\n").append(command.synopsis()).append("\n```\n");
     }
 
     /** @param link with a place for a command's last word */
-    private void list(List<Described> commands, String link) {
+    private void list(List<CommandDescription> commands, String link) {
         head("Command", "What it does");
         commands.forEach(command -> row("[`" + command.name() + "`](" + link.replace("%s", command.word()) + ")",
                 marked(command.summary())));
     }
 
-    private void flags(Described command) {
+    private void flags(CommandDescription command) {
         command.flags().forEach((heading, flags) -> {
             if (!heading.isEmpty()) {
                 page.append("\n**").append(heading).append("**\n");

@@ -3,11 +3,11 @@ package dev.mure.cli.command.network;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.ForeignFlag;
+import dev.mure.cli.command.UnsupportedFlag;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.Labels;
+import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
 import dev.mure.v1.Network;
@@ -18,18 +18,18 @@ import picocli.CommandLine.Model.CommandSpec;
 final class NetworkCreate implements Command {
     private static final String OWN_ADDRESSES = "each node gives addresses out of a part of its own; use --subnet";
 
-    private static final List<ForeignFlag> FOREIGN = List.of(
-            new ForeignFlag("--scope", true, List.of("", "swarm"), "networks reach all nodes"),
-            new ForeignFlag("--ipv4", false, List.of("true"), "networks have IPv4 addresses only"),
-            new ForeignFlag("--ipv6", false, List.of("false"), "networks have IPv4 addresses only"),
-            new ForeignFlag("--ingress", false, List.of("false"), "published ports need no network"),
-            new ForeignFlag("--config-only", false, List.of("false"), "all settings are those of the network itself"),
-            new ForeignFlag("--config-from", true, List.of(""), "all settings are those of the network itself"),
-            new ForeignFlag("--gateway", true, List.of(), OWN_ADDRESSES),
-            new ForeignFlag("--ip-range", true, List.of(), OWN_ADDRESSES),
-            new ForeignFlag("--aux-address", true, List.of(), OWN_ADDRESSES),
-            new ForeignFlag("--ipam-driver", true, List.of("", "default"), OWN_ADDRESSES),
-            new ForeignFlag("--ipam-opt", true, List.of(), OWN_ADDRESSES));
+    private static final List<UnsupportedFlag> FOREIGN = List.of(
+            new UnsupportedFlag("--scope", true, List.of("", "swarm"), "networks reach all nodes"),
+            new UnsupportedFlag("--ipv4", false, List.of("true"), "networks have IPv4 addresses only"),
+            new UnsupportedFlag("--ipv6", false, List.of("false"), "networks have IPv4 addresses only"),
+            new UnsupportedFlag("--ingress", false, List.of("false"), "published ports need no network"),
+            new UnsupportedFlag("--config-only", false, List.of("false"), "all settings are those of the network itself"),
+            new UnsupportedFlag("--config-from", true, List.of(""), "all settings are those of the network itself"),
+            new UnsupportedFlag("--gateway", true, List.of(), OWN_ADDRESSES),
+            new UnsupportedFlag("--ip-range", true, List.of(), OWN_ADDRESSES),
+            new UnsupportedFlag("--aux-address", true, List.of(), OWN_ADDRESSES),
+            new UnsupportedFlag("--ipam-driver", true, List.of("", "default"), OWN_ADDRESSES),
+            new UnsupportedFlag("--ipam-opt", true, List.of(), OWN_ADDRESSES));
 
     @Override
     public CommandSpec spec() {
@@ -56,21 +56,21 @@ final class NetworkCreate implements Command {
         FOREIGN.forEach(flag -> flag.check(flags));
         String driver = flags.value("--driver");
         if (driver != null && !List.of("overlay", "bridge").contains(driver)) {
-            throw new WrongUsage("--driver " + driver + " is not supported: use overlay");
+            throw new UsageErrors("--driver " + driver + " is not supported: use overlay");
         }
         List<String> subnets = flags.values("--subnet");
         if (subnets.size() > 1) {
-            throw new WrongUsage("--subnet " + subnets.get(1) + " is one too many: a network has one range");
+            throw new UsageErrors("--subnet " + subnets.get(1) + " is one too many: a network has one range");
         }
         CreateNetworkRequest request = CreateNetworkRequest.newBuilder()
                 .setRequest(invocation.newRequest(0))
                 .setName(name)
-                .addAllLabels(Labels.change(List.of(), List.of(), flags.values("--label"), "--label"))
+                .addAllLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label"), "--label"))
                 .setNetwork(Network.newBuilder()
                         .setSubnet(subnets.isEmpty() ? "" : subnets.getFirst())
                         .setInternal(flags.isSet("--internal"))
                         .setAttachable(flags.isSet("--attachable"))
-                        .addAllOptions(Labels.change(List.of(), List.of(), flags.values("--opt"), "--opt")))
+                        .addAllOptions(LabelEdits.change(List.of(), List.of(), flags.values("--opt"), "--opt")))
                 .build();
         CreateNetworkResponse created = invocation.client().call(request, CreateNetworkResponse.getDefaultInstance());
         invocation.warn(created.getWarningsList());

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.network;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Documents;
+import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
@@ -46,7 +46,7 @@ final class NetworkInspect implements Command {
                 missing.add(name);
             }
         }
-        Documents.print(invocation, documents);
+        InspectFlags.print(invocation, documents);
         for (String name : missing) {
             invocation.err().append("mure: no such network: ").append(name).append('\n');
         }

@@ -1,10 +1,10 @@
 package dev.mure.cli.command.network;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.Listing;
@@ -29,7 +29,7 @@ final class NetworkList implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads
-                .declare(Formats.declareForLists(FlagSpecs.command("[OPTIONS]", "List the networks of the cluster."),
+                .declare(FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List the networks of the cluster."),
                         String.join(", ", FILTERS)))
                 .flag("--no-trunc", "Print whole ids.")
                 .aliases("list")
@@ -40,7 +40,7 @@ final class NetworkList implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        Filters filters = new Filters(flags, FILTERS);
+        FilterFlag filters = new FilterFlag(flags, FILTERS);
         for (String dangling : filters.of("dangling")) {
             if (!List.of("true", "false").contains(dangling)) {
                 throw Flags.invalid("--filter dangling", dangling, "true or false");
@@ -60,10 +60,10 @@ final class NetworkList implements Command {
             networks.forEach(network -> invocation.out().append(id(network.getNetwork(), wholeIds)).append('\n'));
             return ExitCode.OK;
         }
-        return Formats.print(listing(networks, wholeIds), invocation);
+        return FormatFlags.print(listing(networks, wholeIds), invocation);
     }
 
-    private static boolean matches(NetworkView view, Filters filters) {
+    private static boolean matches(NetworkView view, FilterFlag filters) {
         NamedObject network = view.getNetwork();
         return any(filters.of("dangling"), Boolean.toString(view.getServicesCount() == 0)::equals)
                 && any(filters.of("driver"), NetworkDocument.DRIVER::equals)

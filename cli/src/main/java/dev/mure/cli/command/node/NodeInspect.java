@@ -1,7 +1,7 @@
 package dev.mure.cli.command.node;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Documents;
+import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
@@ -20,7 +20,7 @@ final class NodeInspect implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(
-                Documents.declare(
+                InspectFlags.declare(
                         FlagSpecs.command("[OPTIONS] self|NODE [NODE...]", "Show all about one or more nodes."),
                         "{{.Spec.Availability}}"))
                 .build();
@@ -30,7 +30,7 @@ final class NodeInspect implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         List<String> names = flags.someArguments("NODE");
-        boolean pretty = Documents.isPretty(flags);
+        boolean pretty = InspectFlags.isPretty(flags);
         ListNodesResponse response = invocation.client().call(
                 ListNodesRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
                 ListNodesResponse.getDefaultInstance());
@@ -49,7 +49,7 @@ final class NodeInspect implements Command {
             }
         }
         if (!pretty) {
-            Documents.print(invocation, documents);
+            InspectFlags.print(invocation, documents);
         }
         for (String error : errors) {
             invocation.err().append("mure: ").append(error).append('\n');

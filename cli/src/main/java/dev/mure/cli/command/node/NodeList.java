@@ -1,10 +1,10 @@
 package dev.mure.cli.command.node;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.Listing;
@@ -26,7 +26,7 @@ final class NodeList implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(
-                Formats.declareForLists(FlagSpecs.command("[OPTIONS]", "List the nodes of the cluster."),
+                FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List the nodes of the cluster."),
                         "id, name, role"))
                 .aliases("list")
                 .build();
@@ -36,7 +36,7 @@ final class NodeList implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        Filters filters = new Filters(flags, "id", "name", "role");
+        FilterFlag filters = new FilterFlag(flags, "id", "name", "role");
         List<String> roles = filters.of("role");
         for (String role : roles) {
             if (!role.equals("manager") && !role.equals("worker")) {
@@ -61,7 +61,7 @@ final class NodeList implements Command {
             }
             return ExitCode.OK;
         }
-        return Formats.print(listing(nodes, Listing.isTable(flags.value("--format"))), invocation);
+        return FormatFlags.print(listing(nodes, Listing.isTable(flags.value("--format"))), invocation);
     }
 
     private static Listing listing(List<NodeView> nodes, boolean table) {

@@ -4,10 +4,10 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.Labels;
+import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.command.RemovalWarnings;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
@@ -42,10 +42,10 @@ final class NodeUpdate implements Command {
         Flags flags = invocation.flags();
         String node = flags.onlyArgument("NODE");
         if (!flags.hasOtherThan("--wait", "--quiet", "--plan")) {
-            throw new WrongUsage("nothing to change: give --availability, --label-add, --label-rm or --role");
+            throw new UsageErrors("nothing to change: give --availability, --label-add, --label-rm or --role");
         }
         UpdateNodeRequest.Builder request = UpdateNodeRequest.newBuilder().setNode(node)
-                .addAllAddLabels(Labels.change(List.of(), List.of(), flags.values("--label-add"), "--label-add"))
+                .addAllAddLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label-add"), "--label-add"))
                 .addAllRemoveLabels(flags.values("--label-rm"));
         String availability = flags.value("--availability");
         if (availability != null) {
@@ -57,7 +57,7 @@ final class NodeUpdate implements Command {
             });
         }
         if (flags.isSet("--wait") && request.getAvailability() != Node.Availability.DRAIN) {
-            throw new WrongUsage("--wait goes with --availability drain: nothing else takes tasks from a node");
+            throw new UsageErrors("--wait goes with --availability drain: nothing else takes tasks from a node");
         }
         String role = flags.value("--role");
         if (role != null) {
@@ -76,7 +76,7 @@ final class NodeUpdate implements Command {
             invocation.out().append(NodePlanText.print(node, plan));
             return NodePlanText.blocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
         }
-        int tasks = flags.isSet("--wait") ? DrainedNode.tasksOn(invocation, node) : 0;
+        int tasks = flags.isSet("--wait") ? DrainFollower.tasksOn(invocation, node) : 0;
         String id = invocation.client()
                 .call(request.setRequest(invocation.newRequest(0)).build(), UpdateNodeResponse.getDefaultInstance())
                 .getId();
@@ -86,7 +86,7 @@ final class NodeUpdate implements Command {
             RoleChange.warnIfNoManagerJoins(invocation, node, id);
         }
         if (flags.isSet("--wait")) {
-            new DrainedNode(invocation, node, id, tasks).awaitEmpty();
+            new DrainFollower(invocation, node, id, tasks).awaitEmpty();
         }
         return ExitCode.OK;
     }
@@ -96,7 +96,7 @@ final class NodeUpdate implements Command {
         List<String> removed = invocation.flags().values("--label-rm");
         NodeView before = removed.isEmpty() ? null : RoleChange.find(invocation, node);
         if (before != null) {
-            warnings.addUnknown("--label-rm", removed, Labels.keys(before.getNode().getLabelsList()));
+            warnings.addUnknown("--label-rm", removed, LabelEdits.keys(before.getNode().getLabelsList()));
         }
         return warnings;
     }

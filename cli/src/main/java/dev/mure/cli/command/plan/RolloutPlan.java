@@ -25,7 +25,7 @@ public final class RolloutPlan {
             case UNCHANGED -> "Nothing would change.\n";
             case RESUMED, SPEC_CHANGED, UNRECOGNIZED ->
                     service + " would go on to revision " + plan.getRevision() + ".\n";
-        }).append(PlanText.details(service, plan));
+        }).append(UpdatePlanText.details(service, plan));
         return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
     }
 }

@@ -25,9 +25,9 @@ final class RolloutAbort implements Command {
         ControlRolloutRequest.Builder abort =
                 ControlRolloutRequest.newBuilder().setAbort(AbortRollout.getDefaultInstance());
         if (invocation.flags().isSet("--plan")) {
-            return SteeringCommand.plan(invocation, service, abort);
+            return RolloutControlCommand.plan(invocation, service, abort);
         }
-        ControlRolloutResponse response = SteeringCommand.send(invocation, service, abort);
+        ControlRolloutResponse response = RolloutControlCommand.send(invocation, service, abort);
         invocation.out().append(service + " goes back to revision " + response.getRevision() + "\n");
         return ExitCode.OK;
     }

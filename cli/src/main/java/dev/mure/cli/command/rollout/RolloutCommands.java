@@ -22,9 +22,9 @@ public final class RolloutCommands implements CommandGroup {
         return switch (name) {
             case "abort" -> new RolloutAbort();
             case "ls", "list" -> new RolloutList();
-            case "pause" -> SteeringCommand.pause();
-            case "promote" -> SteeringCommand.promote();
-            case "resume" -> SteeringCommand.resume();
+            case "pause" -> RolloutControlCommand.pause();
+            case "promote" -> RolloutControlCommand.promote();
+            case "resume" -> RolloutControlCommand.resume();
             case "set" -> new RolloutSet();
             case "status" -> new RolloutStatus();
             case "step" -> new RolloutStep();

@@ -1,10 +1,10 @@
 package dev.mure.cli.command.rollout;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.HumanDuration;
@@ -31,14 +31,14 @@ final class RolloutList implements Command {
     public CommandSpec spec() {
         FlagSpecs specs = FlagSpecs.command("[OPTIONS]", "List the newest rollout of each service.").aliases("list")
                 .list("-f", "--filter", "KEY=VALUE", "Show only what matches: service, state. May be repeated.");
-        return StaleReads.declare(Formats.declareForTables(specs, "Print only the services' names.")).build();
+        return StaleReads.declare(FormatFlags.declareForTables(specs, "Print only the services' names.")).build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        Filters filters = new Filters(flags, "service", "state");
+        FilterFlag filters = new FilterFlag(flags, "service", "state");
         List<String> states = states(filters);
         List<RolloutView> rollouts = new ArrayList<>();
         ListRolloutsResponse response = invocation.client().call(ListRolloutsRequest.newBuilder()
@@ -57,10 +57,10 @@ final class RolloutList implements Command {
             }
             return ExitCode.OK;
         }
-        return Formats.print(listing(rollouts, invocation), invocation);
+        return FormatFlags.print(listing(rollouts, invocation), invocation);
     }
 
-    private static List<String> states(Filters filters) {
+    private static List<String> states(FilterFlag filters) {
         List<String> states = new ArrayList<>();
         for (String wanted : filters.of("state")) {
             String word = wanted.toLowerCase(Locale.ROOT);

@@ -6,7 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.policy.PolicyFlags;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.v1.ControlRolloutRequest;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -25,10 +25,10 @@ final class RolloutSet implements Command {
         Flags flags = invocation.flags();
         String service = flags.onlyArgument("SERVICE");
         if (!PolicyFlags.CURRENT.areGiven(flags)) {
-            throw new WrongUsage("nothing to change: give at least one flag, for example --parallelism 2");
+            throw new UsageErrors("nothing to change: give at least one flag, for example --parallelism 2");
         }
         ControlRolloutRequest.Builder request = ControlRolloutRequest.newBuilder();
         PolicyFlags.CURRENT.apply(flags, request.getSetBuilder());
-        return SteeringCommand.steer(invocation, service, request, "changed");
+        return RolloutControlCommand.steer(invocation, service, request, "changed");
     }
 }

@@ -26,7 +26,7 @@ final class RolloutStatus implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         String service = invocation.flags().onlyArgument("SERVICE");
-        NewestRollout newest = NewestRollout.of(invocation, service);
+        LatestRollout newest = LatestRollout.of(invocation, service);
         String id = newest.view().getRollout().getServiceId();
         Consistency consistency = StaleReads.consistency(invocation.flags());
         List<RevisionView> revisions = invocation.client().call(

@@ -6,7 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.StepRollout;
 import java.util.List;
@@ -26,7 +26,7 @@ final class RolloutStep implements Command {
     public ExitCode run(Invocation invocation) {
         List<String> arguments = invocation.flags().someArguments("SERVICE");
         if (arguments.size() > 2) {
-            throw new WrongUsage("unexpected argument \"" + arguments.get(2) + "\"");
+            throw new UsageErrors("unexpected argument \"" + arguments.get(2) + "\"");
         }
         int slots = arguments.size() == 1 ? 1 : Flags.count("N", arguments.get(1), MAX_SLOTS);
         if (slots == 0) {
@@ -35,9 +35,9 @@ final class RolloutStep implements Command {
         ControlRolloutRequest.Builder step =
                 ControlRolloutRequest.newBuilder().setStep(StepRollout.newBuilder().setSlots(slots));
         if (invocation.flags().isSet("--plan")) {
-            return SteeringCommand.plan(invocation, arguments.getFirst(), step);
+            return RolloutControlCommand.plan(invocation, arguments.getFirst(), step);
         }
-        return SteeringCommand.steer(invocation, arguments.getFirst(), step,
+        return RolloutControlCommand.steer(invocation, arguments.getFirst(), step,
                 "goes on for " + slots + (slots == 1 ? " task" : " tasks"));
     }
 }

@@ -3,9 +3,9 @@ package dev.mure.cli.command.rollout;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.following.Following;
+import dev.mure.cli.command.following.FollowOptions;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.progress.Goal;
+import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.v1.Rollout;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -22,10 +22,10 @@ final class RolloutWatch implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         String service = invocation.flags().onlyArgument("SERVICE");
-        NewestRollout newest = NewestRollout.of(invocation, service);
+        LatestRollout newest = LatestRollout.of(invocation, service);
         Rollout rollout = newest.view().getRollout();
         invocation.out().append(service + ": revision " + rollout.getFromRevision() + " -> "
                 + rollout.getToRevision() + "\n");
-        return Following.of(invocation, service, rollout.getServiceId(), newest.index(), new Goal.RolloutOver());
+        return FollowOptions.of(invocation, service, rollout.getServiceId(), newest.index(), new ConvergenceGoal.RolloutOver());
     }
 }

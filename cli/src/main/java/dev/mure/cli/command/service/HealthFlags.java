@@ -4,7 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.ServiceSpec;
@@ -42,7 +42,7 @@ final class HealthFlags {
         boolean any = FIELDS.stream().anyMatch(flag -> flags.has(flag.name()));
         if (flags.isSet("--no-healthcheck")) {
             if (any) {
-                throw new WrongUsage("--no-healthcheck conflicts with --health-* options");
+                throw new UsageErrors("--no-healthcheck conflicts with --health-* options");
             }
             container.setHealth(HealthConfig.newBuilder().addTest(NO_CHECK));
             return;

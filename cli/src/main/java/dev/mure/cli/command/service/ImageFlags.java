@@ -2,8 +2,8 @@ package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.process.CommandFailure;
-import dev.mure.cli.process.Environment;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.RegistryName;
@@ -31,27 +31,27 @@ public final class ImageFlags {
     }
 
     /** The user's login for the registry of an image, if it is to be sent. */
-    static Optional<RegistryLogin> login(Flags flags, Environment environment, String image) {
+    static Optional<RegistryLogin> login(Flags flags, CliEnvironment environment, String image) {
         if (!flags.isSet(WITH_LOGIN)) {
             return Optional.empty();
         }
         String registry = RegistryName.of(image);
         return Optional.of(storedLogin(environment, registry)
-                .orElseThrow(() -> new CommandFailure(ExitCode.FAILURE, "no login for registry " + registry
+                .orElseThrow(() -> new CommandException(ExitCode.FAILURE, "no login for registry " + registry
                         + ": run '" + RegistryName.loginCommand(registry) + "' first; nothing was changed")));
     }
 
     /** What {@code docker login} keeps for a registry. */
-    public static Optional<RegistryLogin> storedLogin(Environment environment, String registry) {
+    public static Optional<RegistryLogin> storedLogin(CliEnvironment environment, String registry) {
         try {
             return DockerLogins.of(environment.variables()).find(registry)
                     .map(found -> RegistryLogin.newBuilder().setRegistry(registry).setUsername(found.username())
                             .setPassword(found.password()).setIdentityToken(found.identityToken()).build());
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, WITH_LOGIN + ": " + e.getMessage());
+            throw new CommandException(ExitCode.FAILURE, WITH_LOGIN + ": " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CommandFailure(ExitCode.FAILURE, WITH_LOGIN + ": interrupted; nothing was changed");
+            throw new CommandException(ExitCode.FAILURE, WITH_LOGIN + ": interrupted; nothing was changed");
         }
     }
 }

@@ -2,7 +2,7 @@ package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Labels;
+import dev.mure.cli.command.LabelEdits;
 import dev.mure.v1.LogDriver;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
@@ -26,7 +26,7 @@ final class LogFlags {
         }
         LogDriver.Builder driver = LogDriver.newBuilder()
                 .setName(flags.has(DRIVER) ? String.valueOf(flags.value(DRIVER)) : task.getLogDriver().getName())
-                .addAllOptions(Labels.change(List.of(), List.of(), flags.values(OPTION), OPTION));
+                .addAllOptions(LabelEdits.change(List.of(), List.of(), flags.values(OPTION), OPTION));
         if (driver.build().equals(LogDriver.getDefaultInstance())) {
             task.clearLogDriver();
         } else {

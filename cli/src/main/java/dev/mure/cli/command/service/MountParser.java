@@ -1,7 +1,7 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.docker.ByteSize;
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Label;
@@ -138,7 +138,7 @@ final class MountParser {
         };
     }
 
-    private WrongUsage invalid(String expected) {
+    private UsageErrors invalid(String expected) {
         return Flags.invalid(flag, text, expected);
     }
 

@@ -65,7 +65,7 @@ final class PrettyService {
         }
         List<PlacementPreference> preferences = spec.getTask().getPlacement().getPreferencesList();
         if (!preferences.isEmpty()) {
-            text.append("\n Preferences:   [").append(String.join(" ", new PreferenceList().names(preferences)))
+            text.append("\n Preferences:   [").append(String.join(" ", new PreferenceEdits().names(preferences)))
                     .append(']');
         }
         if (spec.getTask().getPlacement().getMaxReplicas() != 0) {

@@ -4,13 +4,13 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.following.Following;
+import dev.mure.cli.command.following.FollowOptions;
 import dev.mure.cli.connect.Code;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
-import dev.mure.cli.progress.Goal;
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.docker.RandomName;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
@@ -46,12 +46,12 @@ final class ServiceCreate implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         if (flags.someArguments("IMAGE").getFirst().isEmpty()) {
-            throw new WrongUsage("missing argument: IMAGE");
+            throw new UsageErrors("missing argument: IMAGE");
         }
         CreateServiceResponse created = create(invocation, flags.value("--name"));
         invocation.warn(created.getWarningsList());
         invocation.out().append(created.getId()).append('\n');
-        return Following.of(invocation, created.getId(), created.getId(), created.getIndex(), new Goal.Stable());
+        return FollowOptions.of(invocation, created.getId(), created.getId(), created.getIndex(), new ConvergenceGoal.Stable());
     }
 
     private static CreateServiceResponse create(Invocation invocation, @Nullable String name) {

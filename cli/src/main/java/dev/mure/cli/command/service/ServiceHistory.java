@@ -3,7 +3,7 @@ package dev.mure.cli.command.service;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.HumanDuration;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ServiceHistory implements Command {
     @Override
     public CommandSpec spec() {
-        return StaleReads.declare(Formats.declareForTables(FlagSpecs.command("[OPTIONS] SERVICE",
+        return StaleReads.declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS] SERVICE",
                 "List the revisions of a service.", "",
                 "STATE says which one is current, which ones were stable (all tasks ran it), and to which one a rollback"
                         + " would go."),
@@ -57,7 +57,7 @@ final class ServiceHistory implements Command {
                     Integer.toString(view.getRunningTasks()), DockerText.of(revision.getMeta().getCreatedAt()),
                     revision.getImageDigest());
         }
-        return Formats.print(listing, invocation);
+        return FormatFlags.print(listing, invocation);
     }
 
     private static String state(RevisionView view) {

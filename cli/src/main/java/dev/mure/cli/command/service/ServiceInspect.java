@@ -1,7 +1,7 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Documents;
+import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ServiceInspect implements Command {
     @Override
     public CommandSpec spec() {
-        return StaleReads.declare(Documents
+        return StaleReads.declare(InspectFlags
                 .declare(FlagSpecs.command("[OPTIONS] SERVICE [SERVICE...]", "Show all about one or more services."),
                         "{{json .UpdateStatus}}"))
                 .value("--revision", "N", "Show what an older revision runs, of those that 'service history' lists.")
@@ -32,7 +32,7 @@ final class ServiceInspect implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         List<String> names = flags.someArguments("SERVICE");
-        boolean pretty = Documents.isPretty(flags);
+        boolean pretty = InspectFlags.isPretty(flags);
         long revision = flags.has("--revision") ? flags.number("--revision") : 0;
         List<String> errors = new ArrayList<>();
         List<Object> documents = new ArrayList<>();
@@ -61,7 +61,7 @@ final class ServiceInspect implements Command {
             }
         }
         if (!pretty) {
-            Documents.print(invocation, documents);
+            InspectFlags.print(invocation, documents);
         }
         for (String error : errors) {
             invocation.err().append("mure: ").append(error).append('\n');

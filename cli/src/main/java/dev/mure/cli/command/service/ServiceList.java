@@ -1,10 +1,10 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.process.ExitCode;
@@ -20,7 +20,7 @@ final class ServiceList implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(
-                Formats.declareForLists(FlagSpecs.command("[OPTIONS]", "List services."), "id, label, mode, name"))
+                FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List services."), "id, label, mode, name"))
                 .aliases("list").build();
     }
 
@@ -28,7 +28,7 @@ final class ServiceList implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        Filters filters = new Filters(flags, "id", "label", "mode", "name");
+        FilterFlag filters = new FilterFlag(flags, "id", "label", "mode", "name");
         ListServicesRequest request =
                 ListServicesRequest.newBuilder().addAllIds(filters.of("id")).addAllNames(filters.of("name"))
                         .addAllLabels(filters.of("label")).setConsistency(StaleReads.consistency(flags)).build();
@@ -42,10 +42,10 @@ final class ServiceList implements Command {
         ListServicesResponse response = invocation.client().call(request, ListServicesResponse.getDefaultInstance());
         StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
         for (ServiceView service : response.getServicesList()) {
-            if (modes.isEmpty() || modes.contains(ServiceTable.mode(service).replace(' ', '-'))) {
+            if (modes.isEmpty() || modes.contains(ServiceListing.mode(service).replace(' ', '-'))) {
                 services.add(service);
             }
         }
-        return ServiceTable.print(services, invocation);
+        return ServiceListing.print(services, invocation);
     }
 }

@@ -4,10 +4,10 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.following.Following;
+import dev.mure.cli.command.following.FollowOptions;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.progress.Goal;
+import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.RollbackServiceResponse;
@@ -52,7 +52,7 @@ final class ServiceRollback implements Command {
             invocation.out().append("revision " + response.getRevision() + " runs already, nothing was changed\n");
             return ExitCode.OK;
         }
-        return Following.of(invocation, service, response.getId(), response.getIndex(),
-                new Goal.TakenBack(response.getRevision()));
+        return FollowOptions.of(invocation, service, response.getId(), response.getIndex(),
+                new ConvergenceGoal.TakenBack(response.getRevision()));
     }
 }

@@ -4,8 +4,8 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.following.Following;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.command.following.FollowOptions;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.UpdateServiceResponse;
@@ -30,7 +30,7 @@ final class ServiceScale implements Command {
 
         ServiceSpec apply(ServiceSpec current) {
             ServiceSpec.Builder spec = current.toBuilder();
-            SpecFlags.scale(spec, replicas, () -> new CommandFailure(ExitCode.FAILURE,
+            SpecFlags.scale(spec, replicas, () -> new CommandException(ExitCode.FAILURE,
                     service + ": scale can only be used with replicated or replicated-job mode"));
             return spec.build();
         }
@@ -58,9 +58,9 @@ final class ServiceScale implements Command {
         for (Wish wish : wishes) {
             try {
                 done.add(new Done(wish.service(),
-                        ServiceChange.scale(invocation, wish.service(), wish::apply).response()));
+                        ServiceUpdater.scale(invocation, wish.service(), wish::apply).response()));
                 invocation.out().append(wish.service() + " scaled to " + wish.replicas() + "\n");
-            } catch (CommandFailure e) {
+            } catch (CommandException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {
                     throw e;
                 }
@@ -69,7 +69,7 @@ final class ServiceScale implements Command {
             }
         }
         for (Done service : done) {
-            ExitCode followed = Following.of(invocation, service.service(), service.response());
+            ExitCode followed = FollowOptions.of(invocation, service.service(), service.response());
             exitCode = exitCode == ExitCode.OK ? followed : exitCode;
         }
         return exitCode;

@@ -5,11 +5,11 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.ListFlags;
-import dev.mure.cli.command.following.Following;
-import dev.mure.cli.command.plan.PlanText;
+import dev.mure.cli.command.following.FollowOptions;
+import dev.mure.cli.command.plan.UpdatePlanText;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.cli.progress.Convergence;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.PlanUpdateRequest;
@@ -51,14 +51,14 @@ final class ServiceUpdate implements Command {
         String service = flags.onlyArgument("SERVICE");
         if (flags.isSet("--rollback")) {
             if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan")) {
-                throw new WrongUsage("other flags may not be combined with --rollback");
+                throw new UsageErrors("other flags may not be combined with --rollback");
             }
             return ServiceRollback.rollBack(invocation, service, 0);
         }
         long ifRevision = flags.has("--if-revision") ? flags.number("--if-revision") : 0;
         // Once before anything is sent, so that wrong flags are told even if no manager can be reached.
         SpecFlags.forUpdate(flags, ServiceSpec.getDefaultInstance(), invocation.environment());
-        ServiceChange.Change change = new ServiceChange.Change() {
+        ServiceUpdater.Change change = new ServiceUpdater.Change() {
             @Override
             public ServiceSpec apply(ServiceSpec current) {
                 KnownNetworks networks = KnownNetworks.forUpdate(current, invocation);
@@ -76,11 +76,11 @@ final class ServiceUpdate implements Command {
         };
         boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", "--if-revision");
         if (flags.isSet("--plan")) {
-            return plan(invocation, service, ServiceChange.read(invocation, service, change, ifRevision), resumes);
+            return plan(invocation, service, ServiceUpdater.read(invocation, service, change, ifRevision), resumes);
         }
-        ServiceChange.Made made = resumes
-                ? ServiceChange.resume(invocation, service, ifRevision)
-                : ServiceChange.make(invocation, service, change, ifRevision);
+        ServiceUpdater.Made made = resumes
+                ? ServiceUpdater.resume(invocation, service, ifRevision)
+                : ServiceUpdater.make(invocation, service, change, ifRevision);
         SpecFlags.removalWarnings(invocation, made.before().getSpec()).tell(invocation);
         invocation.warn(made.response().getWarningsList());
         invocation.out().append(service).append('\n');
@@ -88,10 +88,10 @@ final class ServiceUpdate implements Command {
         if (unchanged && Convergence.isPaused(made.before())) {
             return stayPaused(invocation, service, made.before().getRollout());
         }
-        return Following.of(invocation, service, made.response());
+        return FollowOptions.of(invocation, service, made.response());
     }
 
-    private static ExitCode plan(Invocation invocation, String service, ServiceChange.Planned planned,
+    private static ExitCode plan(Invocation invocation, String service, ServiceUpdater.Planned planned,
             boolean resumes) {
         SpecFlags.removalWarnings(invocation, planned.before().getSpec()).tell(invocation);
         PlanUpdateResponse plan = !resumes && planned.changesNothing()
@@ -100,7 +100,7 @@ final class ServiceUpdate implements Command {
                         PlanUpdateResponse.getDefaultInstance(),
                         ControlClient.lookingUp(planned.request().getImageChoice()));
         invocation.warn(plan.getWarningsList());
-        invocation.out().append(PlanText.print(service, plan));
+        invocation.out().append(UpdatePlanText.print(service, plan));
         return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
     }
 

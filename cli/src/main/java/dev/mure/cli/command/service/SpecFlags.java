@@ -3,12 +3,12 @@ package dev.mure.cli.command.service;
 import com.google.protobuf.Duration;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.ForeignFlag;
+import dev.mure.cli.command.UnsupportedFlag;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.RemovalWarnings;
 import dev.mure.cli.command.policy.PolicyFlags;
-import dev.mure.cli.process.Environment;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.docker.ShareText;
 import dev.mure.docker.ShellWords;
 import dev.mure.spec.SharedMemory;
@@ -34,9 +34,9 @@ final class SpecFlags {
     private SpecFlags() {}
 
     /** What only Windows has. */
-    private static final List<ForeignFlag> FOREIGN = List.of(
-            new ForeignFlag("--isolation", true, List.of("", "default"), "it is for containers of Windows"),
-            new ForeignFlag("--credential-spec", true, List.of(""), "it is for containers of Windows"));
+    private static final List<UnsupportedFlag> FOREIGN = List.of(
+            new UnsupportedFlag("--isolation", true, List.of("", "default"), "it is for containers of Windows"),
+            new UnsupportedFlag("--credential-spec", true, List.of(""), "it is for containers of Windows"));
 
     static FlagSpecs declare(FlagSpecs specs) {
         FOREIGN.forEach(flag -> flag.declare(specs));
@@ -62,11 +62,11 @@ final class SpecFlags {
         FOREIGN.forEach(flag -> flag.check(flags));
         if (flags.has("--replicas")) {
             scale(spec, flags.count("--replicas", MAX_REPLICAS),
-                    () -> new WrongUsage("replicas can only be used with replicated or replicated-job mode"));
+                    () -> new UsageErrors("replicas can only be used with replicated or replicated-job mode"));
         }
         if (flags.has("--max-concurrent")) {
             if (!spec.hasReplicatedJob()) {
-                throw new WrongUsage("max-concurrent can only be used with replicated-job mode");
+                throw new UsageErrors("max-concurrent can only be used with replicated-job mode");
             }
             spec.getReplicatedJobBuilder().setMaxConcurrent(flags.count("--max-concurrent", MAX_REPLICAS));
         }
@@ -84,7 +84,7 @@ final class SpecFlags {
             }
         }
         if ((spec.hasReplicatedJob() || spec.hasGlobalJob()) && "any".equals(flags.value("--restart-condition"))) {
-            throw new WrongUsage(
+            throw new UsageErrors(
                     "restart-condition any can't be used with jobs, which end with their work: use on-failure or none");
         }
         PolicyFlags.UPDATE.apply(flags, spec);
@@ -122,7 +122,7 @@ final class SpecFlags {
     }
 
     /** The spec that {@code create} asks for. */
-    static ServiceSpec forCreate(Flags flags, String name, Environment environment) {
+    static ServiceSpec forCreate(Flags flags, String name, CliEnvironment environment) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName(name);
         String mode = flags.value("--mode");
         switch (mode == null ? "replicated" : mode) {
@@ -136,7 +136,7 @@ final class SpecFlags {
         container.setImage(flags.arguments().getFirst());
         container.addAllArgs(flags.arguments().subList(1, flags.arguments().size()));
         container.addAllEnv(
-                new Variables(environment).addFiles("--env-file", flags.values("--env-file")).entries());
+                new EnvEdits(environment).addFiles("--env-file", flags.values("--env-file")).entries());
         SpecTable.LISTS.forEach(list -> list.applyToNew(flags, spec, environment));
         apply(flags, spec);
         return complete(spec);
@@ -152,7 +152,7 @@ final class SpecFlags {
     }
 
     /** The spec that {@code update} asks for. */
-    static ServiceSpec forUpdate(Flags flags, ServiceSpec current, Environment environment) {
+    static ServiceSpec forUpdate(Flags flags, ServiceSpec current, CliEnvironment environment) {
         ServiceSpec.Builder spec = current.toBuilder();
         apply(flags, spec);
         SpecTable.LISTS.forEach(list -> list.apply(flags, spec, environment));

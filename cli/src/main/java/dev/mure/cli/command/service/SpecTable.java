@@ -3,7 +3,7 @@ package dev.mure.cli.command.service;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Labels;
+import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.docker.ShellWords;
 import java.util.List;
@@ -88,54 +88,54 @@ final class SpecTable {
     static final List<ListFlags<?>> LISTS = List.of(
             new ListFlags<>("-e", "--env", "KEY=VALUE", "KEY", "an environment variable",
                     "KEY alone takes the value that it has here.", "task.container.env",
-                    new Variables.Rule()),
+                    new EnvEdits.Rule()),
             new ListFlags<>("-l", "--label", "KEY=VALUE", "KEY", "a label of the service", "", "labels",
-                    Labels.RULE),
+                    LabelEdits.RULE),
             new ListFlags<>("", "--container-label", "KEY=VALUE", "KEY", "a label of its containers", "",
-                    "task.container.labels", Labels.RULE),
+                    "task.container.labels", LabelEdits.RULE),
             new ListFlags<>("", "--group", "GROUP", "GROUP", "a further group of the task's user", "",
-                    "task.container.groups", new TextRule()),
+                    "task.container.groups", new StringSetEdits()),
             new ListFlags<>("", "--secret", "SECRET", "SECRET", "a secret that tasks get as a file in /run/secrets",
                     "Its name, or source=NAME with any of target, uid, gid, mode; env=VARIABLE makes it a variable.",
-                    "task.container.secrets", FileRule.SECRETS),
+                    "task.container.secrets", FileEdits.SECRETS),
             new ListFlags<>("", "--config", "CONFIG", "CONFIG", "a config that tasks get as a file in /",
                     "Its name, or source=NAME with any of target, uid, gid, mode.", "task.container.configs",
-                    FileRule.CONFIGS),
+                    FileEdits.CONFIGS),
             new ListFlags<>("", "--constraint", "KEY==VALUE", "KEY==VALUE", "a condition on the nodes that run it",
                     "KEY!=VALUE means all others. Keys: node.labels.LABEL, engine.labels.LABEL, node.hostname,"
                             + " node.id, node.role, node.ip, node.platform.os, node.platform.arch.",
-                    "task.placement.constraints", new ConstraintList()),
+                    "task.placement.constraints", new ConstraintEdits()),
             new ListFlags<>("", "--placement-pref", "PREFERENCE", "PREFERENCE", "what it is spread over evenly",
-                    "For example spread=node.labels.zone.", "task.placement.preferences", new PreferenceList()),
+                    "For example spread=node.labels.zone.", "task.placement.preferences", new PreferenceEdits()),
             new ListFlags<>("", "--generic-resource", "KIND=COUNT", "KIND",
                     "something that is set aside for a task of what nodes declare", "For example gpu=2.",
-                    "task.resources.reservations.generic_resources", new GenericResources()),
+                    "task.resources.reservations.generic_resources", new GenericResourceEdits()),
             new ListFlags<>("", "--host", "NAME:IP", "NAME[:IP]", "a line of its /etc/hosts",
                     "For example db:10.0.0.5.",
-                    "task.container.hosts", new HostEntries()),
+                    "task.container.hosts", new HostEdits()),
             new ListFlags<>("", "--dns", "IP", "IP", "a name server that it asks instead of the node's", "",
-                    "task.container.dns.nameservers", new TextRule()),
+                    "task.container.dns.nameservers", new StringSetEdits()),
             new ListFlags<>("", "--dns-search", "DOMAIN", "DOMAIN", "a domain that is tried behind names", "",
-                    "task.container.dns.search", new TextRule()),
+                    "task.container.dns.search", new StringSetEdits()),
             new ListFlags<>("", "--dns-option", "OPTION", "OPTION", "an option of its resolv.conf",
-                    "For example timeout:2.", "task.container.dns.options", new TextRule()),
+                    "For example timeout:2.", "task.container.dns.options", new StringSetEdits()),
             new ListFlags<>("", "--sysctl", "KEY=VALUE", "KEY", "a setting of the kernel in its containers",
-                    "For example net.core.somaxconn=1024.", "task.container.sysctls", Labels.RULE),
+                    "For example net.core.somaxconn=1024.", "task.container.sysctls", LabelEdits.RULE),
             new ListFlags<>("", "--ulimit", "NAME=SOFT[:HARD]", "NAME", "a limit of its processes",
-                    "For example nofile=1024:2048.", "task.container.ulimits", new Ulimits()),
+                    "For example nofile=1024:2048.", "task.container.ulimits", new UlimitEdits()),
             new ListFlags<>("", "--mount", "MOUNT", "TARGET", "a volume, a folder of the node or a tmpfs",
                     "For example type=volume,source=data,target=/data. Further keys: readonly, volume-driver, volume-opt,"
                             + " volume-label, volume-nocopy, volume-subpath; type=bind with bind-propagation, bind-recursive,"
                             + " bind-create-src; type=tmpfs with tmpfs-size, tmpfs-mode.",
-                    "task.container.mounts", new Mounts()),
+                    "task.container.mounts", new MountEdits()),
             new ListFlags<>("-p", "--publish", "PORT", "PORT[/PROTOCOL]", "a port that every node answers on",
                     "For example 8080:80, or 127.0.0.1:8080:80; mode=host,target=80,published=8080 opens it on the"
                             + " task's node only.",
-                    PublishedPorts.IN_SPEC, new PublishedPorts()),
+                    PortEdits.IN_SPEC, new PortEdits()),
             new ListFlags<>("", "--network", "NETWORK", "NETWORK", "a network that its tasks are in",
                     "Its name, or name=NETWORK,alias=NAME for a further name of the service there; host is that of their"
                             + " node, none is no network at all.",
-                    "task.networks", new NetworkRule()));
+                    "task.networks", new NetworkEdits()));
 
     private SpecTable() {}
 

@@ -3,9 +3,9 @@ package dev.mure.cli.command.stack;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.compose.ComposeException;
 import dev.mure.compose.ComposeProject;
 import java.io.File;
@@ -54,7 +54,7 @@ final class ComposeFlags {
         } catch (ComposeException e) {
             List<String> errors = e.lines();
             invocation.warn(errors.subList(0, errors.size() - 1));
-            throw new CommandFailure(ExitCode.FAILURE, errors.getLast());
+            throw new CommandException(ExitCode.FAILURE, errors.getLast());
         }
     }
 
@@ -72,6 +72,6 @@ final class ComposeFlags {
                     .toList();
         }
         return List.of(USUAL.stream().filter(file -> new File(file).exists()).findFirst()
-                .orElseThrow(() -> new WrongUsage("no compose.yml in this folder: name a file with -c")));
+                .orElseThrow(() -> new UsageErrors("no compose.yml in this folder: name a file with -c")));
     }
 }

@@ -7,7 +7,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.service.ImageFlags;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.compose.ComposeProject;
 import dev.mure.node.registry.RegistryName;
@@ -61,7 +61,7 @@ final class StackDeploy implements Command {
                 .flag("--plan", "Change nothing: say what is new, changed, unchanged and gone, and why.")
                 .flag("--prune", "Remove services that are in no file any more. Those of inactive profiles stay.")
                 .value(RESOLVE, "WHEN", "Look up in the registry what tags mean: always (default), changed or never.");
-        return ImageFlags.declare(FollowedStack.declare(ComposeFlags.declare(specs)))
+        return ImageFlags.declare(StackFollower.declare(ComposeFlags.declare(specs)))
                 .footer("", "Example:", "  mure stack deploy -c compose.yml -c production.yml shop")
                 .build();
     }
@@ -84,7 +84,7 @@ final class StackDeploy implements Command {
                     ? plan(invocation, application, request)
                     : deploy(invocation, application, request);
         } catch (ControlException e) {
-            throw new CommandFailure(e.exitCode(), application.placed(e.getMessage()));
+            throw new CommandException(e.exitCode(), application.placed(e.getMessage()));
         }
     }
 
@@ -114,7 +114,7 @@ final class StackDeploy implements Command {
         PlanStackResponse plan = invocation.client().call(PlanStackRequest.newBuilder().setDeployment(request).build(),
                 PlanStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
         invocation.warn(application.news(plan.getWarningsList()));
-        plan.getChangesList().stream().flatMap(change -> StackWords.planned(change).stream())
+        plan.getChangesList().stream().flatMap(change -> StackText.planned(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
         return ExitCode.OK;
     }
@@ -125,8 +125,8 @@ final class StackDeploy implements Command {
         invocation.warn(application.news(begun.getWarningsList()));
         for (StackChange change : begun.getChangesList()) {
             if (change.getEffect() != StackChange.Effect.UNCHANGED) {
-                invocation.out().append(StackWords.doing(change))
-                        .append(StackWords.remark(change, ", which is in no file: --prune removes it")).append('\n');
+                invocation.out().append(StackText.doing(change))
+                        .append(StackText.remark(change, ", which is in no file: --prune removes it")).append('\n');
             }
         }
         String name = application.stack().getName();
@@ -134,6 +134,6 @@ final class StackDeploy implements Command {
             invocation.out().append("Stack " + name + " is up to date\n");
             return ExitCode.OK;
         }
-        return new FollowedStack(invocation, name).deployed(begun.getRolloutIndex(), begun.getWarningsList());
+        return new StackFollower(invocation, name).deployed(begun.getRolloutIndex(), begun.getWarningsList());
     }
 }

@@ -3,7 +3,7 @@ package dev.mure.cli.command.stack;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.Listing;
@@ -19,7 +19,7 @@ final class StackList implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads
-                .declare(Formats.declareForTables(FlagSpecs.command("[OPTIONS]", "List stacks."), "Print only names."))
+                .declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS]", "List stacks."), "Print only names."))
                 .aliases("list")
                 .build();
     }
@@ -38,14 +38,14 @@ final class StackList implements Command {
         }
         boolean eventful = false;
         for (StackView stack : response.getStacksList()) {
-            eventful |= !StackWords.state(stack).isEmpty();
+            eventful |= !StackText.state(stack).isEmpty();
         }
         // While nothing is to be told the table is Docker's.
         Listing listing = new Listing(List.of(new Listing.Column("Name", "NAME"),
                 new Listing.Column("Services", "SERVICES"), new Listing.Column("State", "STATE", eventful)));
         for (StackView stack : response.getStacksList()) {
-            listing.add(stack.getName(), Integer.toString(stack.getServicesCount()), StackWords.state(stack));
+            listing.add(stack.getName(), Integer.toString(stack.getServicesCount()), StackText.state(stack));
         }
-        return Formats.print(listing, invocation);
+        return FormatFlags.print(listing, invocation);
     }
 }

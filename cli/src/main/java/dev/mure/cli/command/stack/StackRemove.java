@@ -31,14 +31,14 @@ final class StackRemove implements Command {
                         .call(RemoveStackRequest.newBuilder().setRequest(invocation.newRequest(0)).setStack(stack)
                                 .build(), RemoveStackResponse.getDefaultInstance());
                 for (StackChange change : removed.getChangesList()) {
-                    invocation.out().append(StackWords.doing(change))
+                    invocation.out().append(StackText.doing(change))
                             .append(change.getEffect() == StackChange.Effect.LEFT ? ": others use it\n" : "\n");
                 }
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }
-                ExitCode _ = StackWords.nothingIn(stack, invocation);
+                ExitCode _ = StackText.nothingIn(stack, invocation);
                 exitCode = ExitCode.FAILURE;
             }
         }

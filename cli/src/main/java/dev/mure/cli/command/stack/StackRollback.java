@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class StackRollback implements Command {
     @Override
     public CommandSpec spec() {
-        return FollowedStack.declare(FlagSpecs.command("[OPTIONS] STACK",
+        return StackFollower.declare(FlagSpecs.command("[OPTIONS] STACK",
                 "Take the last deployment of a stack back: all of its services, at once.", "",
                 "New services are removed, removed ones come back. Named volumes stay, and so does what jobs did."
                         + " A running job is waited for."))
@@ -25,6 +25,6 @@ final class StackRollback implements Command {
         RollBackStackResponse begun = invocation.client()
                 .call(RollBackStackRequest.newBuilder().setRequest(invocation.newRequest(0)).setStack(stack).build(),
                         RollBackStackResponse.getDefaultInstance());
-        return new FollowedStack(invocation, stack).takenBack(begun.getRolloutIndex());
+        return new StackFollower(invocation, stack).takenBack(begun.getRolloutIndex());
     }
 }

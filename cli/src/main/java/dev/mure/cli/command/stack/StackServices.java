@@ -1,13 +1,13 @@
 package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
-import dev.mure.cli.command.service.ServiceTable;
+import dev.mure.cli.command.service.ServiceListing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.StackLabel;
 import dev.mure.v1.ListServicesRequest;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class StackServices implements Command {
     @Override
     public CommandSpec spec() {
-        return StaleReads.declare(Formats.declareForLists(
+        return StaleReads.declare(FormatFlags.declareForLists(
                 FlagSpecs.command("[OPTIONS] STACK", "List the services of a stack."), "id, label, name")).build();
     }
 
@@ -27,7 +27,7 @@ final class StackServices implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         String stack = flags.onlyArgument("STACK");
-        Filters filters = new Filters(flags, "id", "label", "name");
+        FilterFlag filters = new FilterFlag(flags, "id", "label", "name");
         ListServicesResponse response = invocation.client().call(ListServicesRequest.newBuilder()
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
@@ -37,8 +37,8 @@ final class StackServices implements Command {
                 .build(), ListServicesResponse.getDefaultInstance());
         StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
         if (response.getServicesCount() == 0) {
-            return StackWords.nothingIn(stack, invocation);
+            return StackText.nothingIn(stack, invocation);
         }
-        return ServiceTable.print(new ArrayList<>(response.getServicesList()), invocation);
+        return ServiceListing.print(new ArrayList<>(response.getServicesList()), invocation);
     }
 }

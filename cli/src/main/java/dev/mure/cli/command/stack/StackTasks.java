@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.command.tasks.TaskList;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.StackLabel;
 import dev.mure.v1.ListServicesRequest;
@@ -34,7 +34,7 @@ final class StackTasks implements Command {
             tasks.addServices(service.getId());
         }
         if (tasks.getServicesCount() == 0) {
-            throw new CommandFailure(ExitCode.FAILURE, "nothing found in stack: " + stack);
+            throw new CommandException(ExitCode.FAILURE, "nothing found in stack: " + stack);
         }
         ListTasksResponse response = invocation.client().call(tasks.build(), ListTasksResponse.getDefaultInstance());
         StaleReads.mark(invocation, response.getStaleness(), response.getIndex());

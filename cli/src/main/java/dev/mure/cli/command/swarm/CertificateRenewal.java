@@ -5,7 +5,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.ClientCredentials;
 import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.DurableFile;
 import dev.mure.v1.RenewClientCertificateRequest;
@@ -34,13 +34,13 @@ final class CertificateRenewal {
 
     /** @param path what {@code --output} or {@code --docker} wrote */
     static ExitCode run(Invocation invocation, Path path) {
-        Optional<DockerFolder> docker = Optional.of(path).filter(Files::isDirectory).map(DockerFolder::new);
+        Optional<DockerCertDirectory> docker = Optional.of(path).filter(Files::isDirectory).map(DockerCertDirectory::new);
         try {
             ClientCredentials own = docker.isPresent() ? docker.get().read() : ClientCredentials.read(path);
             X509Certificate old = parse(Pem.blocks(Pem.CERTIFICATE, own.certificate()).getFirst());
-            Path file = docker.map(DockerFolder::certificate).orElse(path).toRealPath();
-            if (!Files.isWritable(DurableFile.folderOf(file))) {
-                throw new IOException("this user may not write in " + DurableFile.folderOf(file));
+            Path file = docker.map(DockerCertDirectory::certificate).orElse(path).toRealPath();
+            if (!Files.isWritable(DurableFile.directoryOf(file))) {
+                throw new IOException("this user may not write in " + DurableFile.directoryOf(file));
             }
             byte[] renewed = invocation.clientShowing(own, path.toString())
                     .call(RenewClientCertificateRequest.newBuilder()
@@ -59,9 +59,9 @@ final class CertificateRenewal {
             }
             return ExitCode.OK;
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, "can't renew " + path + ": " + PrivateFile.reason(e));
+            throw new CommandException(ExitCode.FAILURE, "can't renew " + path + ": " + PrivateFile.reason(e));
         } catch (CertificateException | IllegalArgumentException e) {
-            throw new CommandFailure(ExitCode.FAILURE,
+            throw new CommandException(ExitCode.FAILURE,
                     "can't renew " + path + ": " + e.getMessage() + "; name what --output or --docker wrote");
         }
     }

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.swarm;
 
 import dev.mure.cli.context.PrivateFile;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.Deadline;
 import java.io.IOException;
@@ -113,7 +113,7 @@ final class NodeServices {
             throw failure("this machine can't be made a node: " + PrivateFile.reason(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CommandFailure(ExitCode.INTERRUPTED,
+            throw new CommandException(ExitCode.INTERRUPTED,
                     "interrupted: 'mure swarm leave --force' undoes what was begun");
         }
     }
@@ -186,7 +186,7 @@ final class NodeServices {
         }
     }
 
-    private static CommandFailure failure(String line) {
-        return new CommandFailure(ExitCode.FAILURE, line);
+    private static CommandException failure(String line) {
+        return new CommandException(ExitCode.FAILURE, line);
     }
 }

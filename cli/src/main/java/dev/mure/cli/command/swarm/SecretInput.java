@@ -1,7 +1,7 @@
 package dev.mure.cli.command.swarm;
 
 import dev.mure.cli.context.PrivateFile;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.TextFile;
 import java.io.ByteArrayOutputStream;
@@ -27,7 +27,7 @@ final class SecretInput {
         try {
             return firstLine(in);
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, "can't read standard input: " + PrivateFile.reason(e));
+            throw new CommandException(ExitCode.FAILURE, "can't read standard input: " + PrivateFile.reason(e));
         }
     }
 

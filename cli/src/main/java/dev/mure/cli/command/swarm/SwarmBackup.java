@@ -9,11 +9,11 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.connect.MessageStream;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.Interrupts;
+import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.node.Deadline;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure swarm backup}: the whole state in one file. A manager that breaks off makes it begin anew with the next. */
 final class SwarmBackup implements Command {
     /** Without a whole backup for longer, there is no more hope; one that is under way may take as long as it goes on. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration PAUSE = Duration.ofMillis(200);
     /** A stream that is silent for longer is broken. */
     private static final Duration SILENCE = Duration.ofSeconds(15);
@@ -78,13 +78,13 @@ final class SwarmBackup implements Command {
         try {
             file = Path.of(argument);
         } catch (InvalidPathException e) {
-            throw new WrongUsage("FILE can't be \"" + argument + "\"");
+            throw new UsageErrors("FILE can't be \"" + argument + "\"");
         }
         if (file.getFileName() == null || Files.isDirectory(file)) {
-            throw new CommandFailure(ExitCode.FAILURE, file + " is a folder: name a file");
+            throw new CommandException(ExitCode.FAILURE, file + " is a folder: name a file");
         }
         if (Files.exists(file) && !force) {
-            throw new CommandFailure(ExitCode.FAILURE, file + " is there already: --force replaces it");
+            throw new CommandException(ExitCode.FAILURE, file + " is there already: --force replaces it");
         }
         return file;
     }
@@ -93,7 +93,7 @@ final class SwarmBackup implements Command {
         String named = flags.value("--passphrase-file");
         boolean ask = flags.isSet("--passphrase");
         if (named != null && ask) {
-            throw new WrongUsage("--passphrase asks for what --passphrase-file names: give one of them");
+            throw new UsageErrors("--passphrase asks for what --passphrase-file names: give one of them");
         }
         try {
             if (named != null) {
@@ -101,13 +101,13 @@ final class SwarmBackup implements Command {
             }
             return ask ? Optional.of(Passphrase.chosen(prompt)) : Optional.empty();
         } catch (IllegalArgumentException e) {
-            throw new CommandFailure(ExitCode.FAILURE, String.valueOf(e.getMessage()));
+            throw new CommandException(ExitCode.FAILURE, String.valueOf(e.getMessage()));
         }
     }
 
     private BackupHeader save(Invocation invocation, Path file, Optional<Passphrase> passphrase) {
         TimeSource time = invocation.environment().time();
-        Deadline end = Deadline.in(PATIENCE, time::nanoTime);
+        Deadline end = Deadline.in(TIMEOUT, time::nanoTime);
         for (int tries = 0;; tries++) {
             try (MessageStream<BackUpClusterResponse> stream = invocation.client().streams().backUpCluster(tries)) {
                 return save(stream, invocation.environment().interrupts(), file, passphrase);
@@ -116,8 +116,8 @@ final class SwarmBackup implements Command {
                     throw lost;
                 }
                 if (end.isOver()) {
-                    throw new CommandFailure(ExitCode.UNREACHABLE, "no manager at " + invocation.client().addresses()
-                            + " gave the whole state within " + PATIENCE.toSeconds() + " seconds: " + e.getMessage());
+                    throw new CommandException(ExitCode.UNREACHABLE, "no manager at " + invocation.client().addresses()
+                            + " gave the whole state within " + TIMEOUT.toSeconds() + " seconds: " + e.getMessage());
                 }
                 time.pause(PAUSE);
             }
@@ -128,9 +128,9 @@ final class SwarmBackup implements Command {
      * Saves what one stream brings.
      *
      * @throws IOException if the stream broke
-     * @throws CommandFailure if the file can't be written
+     * @throws CommandException if the file can't be written
      */
-    private BackupHeader save(MessageStream<BackUpClusterResponse> stream, Interrupts interrupts, Path file,
+    private BackupHeader save(MessageStream<BackUpClusterResponse> stream, InterruptHooks interrupts, Path file,
             Optional<Passphrase> passphrase) throws IOException {
         BackUpClusterResponse first = stream.next(SILENCE);
         if (first == null || !first.hasHeader()) {
@@ -138,7 +138,7 @@ final class SwarmBackup implements Command {
         }
         BackupWriter writer =
                 Local.write(file, () -> BackupWriter.begin(file, first.getHeader(), passphrase, random));
-        try (Interrupts.Registration _ = interrupts.before(() -> Local.close(writer))) {
+        try (InterruptHooks.Registration _ = interrupts.before(() -> Local.close(writer))) {
             for (BackUpClusterResponse part = stream.next(SILENCE); part != null; part = stream.next(SILENCE)) {
                 BackUpClusterResponse next = part;
                 Local.write(file, () -> {
@@ -164,7 +164,7 @@ final class SwarmBackup implements Command {
             try {
                 return step.go();
             } catch (IOException e) {
-                throw new CommandFailure(ExitCode.FAILURE, file + " can't be written: " + e);
+                throw new CommandException(ExitCode.FAILURE, file + " can't be written: " + e);
             }
         }
 

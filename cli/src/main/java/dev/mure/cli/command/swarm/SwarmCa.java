@@ -9,7 +9,7 @@ import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.context.PrivateKeys;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.docker.DockerText;
 import dev.mure.node.TextFile;
 import dev.mure.v1.GetRootRequest;
@@ -54,7 +54,7 @@ final class SwarmCa implements Command {
         if (!flags.isSet("--rotate")) {
             for (String flag : OF_ROTATION) {
                 if (flags.has(flag)) {
-                    throw new WrongUsage(flag + " is for --rotate only");
+                    throw new UsageErrors(flag + " is for --rotate only");
                 }
             }
             print(invocation, invocation.client()
@@ -69,7 +69,7 @@ final class SwarmCa implements Command {
         if (flags.isSet("--detach")) {
             return ExitCode.OK;
         }
-        Optional<RootView> root = new RootFollower(invocation).follow();
+        Optional<RootView> root = new RootRotationFollower(invocation).follow();
         if (!flags.isSet("--quiet")) {
             root.ifPresent(view -> print(invocation, view));
         }
@@ -88,7 +88,7 @@ final class SwarmCa implements Command {
             request.setAbsentGrace(DockerText.of(flags.duration("--wait-for-down")));
         }
         if (flags.has("--ca-cert") != flags.has("--ca-key")) {
-            throw new WrongUsage("--ca-cert and --ca-key belong together");
+            throw new UsageErrors("--ca-cert and --ca-key belong together");
         }
         if (flags.has("--ca-cert")) {
             request.setRootCertificate(
@@ -105,18 +105,18 @@ final class SwarmCa implements Command {
             if (found.size() == 1) {
                 return ByteString.copyFrom(found.getFirst());
             }
-            throw new WrongUsage(flag + " " + file + ": expected one " + what + " in PEM, found " + found.size());
+            throw new UsageErrors(flag + " " + file + ": expected one " + what + " in PEM, found " + found.size());
         } catch (IOException e) {
-            throw new WrongUsage(flag + " " + file + " can't be read: " + PrivateFile.reason(e));
+            throw new UsageErrors(flag + " " + file + " can't be read: " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {
-            throw new WrongUsage(flag + " " + file + ": " + e.getMessage());
+            throw new UsageErrors(flag + " " + file + ": " + e.getMessage());
         }
     }
 
     private static void print(Invocation invocation, RootView root) {
         invocation.out().append(Pem.block(Pem.CERTIFICATE, root.getCertificate().toByteArray()));
         if (root.getReplacing()) {
-            invocation.err().append("mure: ").append(RootWords.summary(root)).append('\n');
+            invocation.err().append("mure: ").append(RootRotationText.summary(root)).append('\n');
         }
     }
 }

@@ -4,14 +4,14 @@ import com.google.protobuf.ByteString;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.format.Listing;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.docker.DockerText;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.GetClusterRequest;
@@ -42,7 +42,7 @@ final class SwarmClientCertificate implements Command {
 
     @Override
     public CommandSpec spec() {
-        return Formats.declareForTables(FlagSpecs
+        return FormatFlags.declareForTables(FlagSpecs
                 .command("[OPTIONS] NAME", "Give somebody a client certificate for other machines.", "",
                         "Prints key, certificate and the cluster's CA as one file, for 'mure context create --cert'. Whoever has"
                                 + " it may do what its role says, until it expires or is revoked: keep it like a password."),
@@ -69,7 +69,7 @@ final class SwarmClientCertificate implements Command {
             flags.noArguments();
             for (String other : List.of("--role", "--valid", "--output", "--docker", "--list", "--revoke")) {
                 if (flags.has(other)) {
-                    throw new WrongUsage("--renew keeps a certificate as and where it is: leave out " + other);
+                    throw new UsageErrors("--renew keeps a certificate as and where it is: leave out " + other);
                 }
             }
             return CertificateRenewal.run(invocation, Path.of(renewed));
@@ -94,9 +94,9 @@ final class SwarmClientCertificate implements Command {
 
     private static ExitCode give(Invocation invocation, String name) {
         Flags flags = invocation.flags();
-        Optional<DockerFolder> docker = Optional.ofNullable(flags.value("--docker")).map(DockerFolder::named);
+        Optional<DockerCertDirectory> docker = Optional.ofNullable(flags.value("--docker")).map(DockerCertDirectory::named);
         String manager = docker.isPresent() ? managerFor(invocation) : "";
-        docker.ifPresent(DockerFolder::prepare);
+        docker.ifPresent(DockerCertDirectory::prepare);
         KeyPair keys = keys();
         IssueClientCertificateRequest.Builder request = IssueClientCertificateRequest.newBuilder()
                 .setName(name)
@@ -135,7 +135,7 @@ final class SwarmClientCertificate implements Command {
         try {
             writing.run();
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, "can't write " + where + ": " + PrivateFile.reason(e)
+            throw new CommandException(ExitCode.FAILURE, "can't write " + where + ": " + PrivateFile.reason(e)
                     + "; the certificate was given all the same, see 'mure swarm client-certificate --list'");
         }
     }
@@ -143,14 +143,14 @@ final class SwarmClientCertificate implements Command {
     /** Where Docker's client finds the manager that this command talks to, HOST:PORT. */
     private static String managerFor(Invocation invocation) {
         if (invocation.flags().has("--output")) {
-            throw new WrongUsage("--docker and --output write the same in two forms: give one of them");
+            throw new UsageErrors("--docker and --output write the same in two forms: give one of them");
         }
         String address = invocation.client()
                 .call(GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
                         GetSwarmStatusResponse.getDefaultInstance())
                 .getHttpAddress();
         if (address.isEmpty()) {
-            throw new CommandFailure(ExitCode.FAILURE, "this manager serves no other machines: start it with"
+            throw new CommandException(ExitCode.FAILURE, "this manager serves no other machines: start it with"
                     + " --http-port 7372, or name one that does with --host");
         }
         return address;
@@ -161,7 +161,7 @@ final class SwarmClientCertificate implements Command {
         return switch (role == null ? "read-only" : role) {
             case "admin" -> OperatorRole.OPERATOR_ROLE_ADMIN;
             case "read-only" -> OperatorRole.OPERATOR_ROLE_READ_ONLY;
-            default -> throw new WrongUsage("unknown role " + role + ": expected admin or read-only");
+            default -> throw new UsageErrors("unknown role " + role + ": expected admin or read-only");
         };
     }
 
@@ -196,7 +196,7 @@ final class SwarmClientCertificate implements Command {
                     certificate.getRole() == OperatorRole.OPERATOR_ROLE_ADMIN ? "admin" : "read-only",
                     DockerText.of(certificate.getNotAfter()), status(certificate, now), certificate.getGivenBy());
         }
-        return Formats.print(listing, invocation);
+        return FormatFlags.print(listing, invocation);
     }
 
     private static String status(ClientCertificate certificate, long nowSeconds) {

@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
@@ -38,7 +38,7 @@ final class SwarmInit implements Command {
         Flags flags = invocation.flags();
         flags.noArguments();
         if (!invocation.isAboutThisMachine()) {
-            throw new WrongUsage(
+            throw new UsageErrors(
                     "'swarm init' is about this machine, and --host, MURE_HOST or a context names another manager:"
                             + " leave that out");
         }
@@ -64,7 +64,7 @@ final class SwarmInit implements Command {
 
                 To add a manager to this swarm, run 'mure swarm join-token manager' and follow the instructions.
 
-                """.formatted(cluster.getLeaderId(), JoinLine.byService(token)));
+                """.formatted(cluster.getLeaderId(), JoinCommandText.byService(token)));
         return ExitCode.OK;
     }
 }

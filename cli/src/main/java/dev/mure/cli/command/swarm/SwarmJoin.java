@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.node.NodeAddress;
 import dev.mure.node.TextFile;
 import java.io.IOException;
@@ -64,13 +64,13 @@ final class SwarmJoin implements Command {
             try {
                 return TextFile.read(Path.of(file)).strip();
             } catch (IOException e) {
-                throw new WrongUsage("can't read --token-file " + file + ": " + e.getMessage());
+                throw new UsageErrors("can't read --token-file " + file + ": " + e.getMessage());
             }
         }
         if (token != null || variable != null) {
             return token != null ? token : String.valueOf(variable);
         }
-        throw new WrongUsage(
+        throw new UsageErrors(
                 "joining needs a token: add --token TOKEN; 'mure swarm join-token worker|manager' prints it on a"
                         + " manager");
     }

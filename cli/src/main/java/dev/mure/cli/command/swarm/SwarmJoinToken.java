@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.GetJoinTokenRequest;
 import dev.mure.v1.GetJoinTokenResponse;
@@ -39,7 +39,7 @@ final class SwarmJoinToken implements Command {
         CertificateRole role = switch (name) {
             case "worker" -> CertificateRole.CERTIFICATE_ROLE_WORKER;
             case "manager" -> CertificateRole.CERTIFICATE_ROLE_MANAGER;
-            default -> throw new WrongUsage("unknown role " + name + ": expected worker or manager");
+            default -> throw new UsageErrors("unknown role " + name + ": expected worker or manager");
         };
         boolean quiet = flags.isSet("--quiet");
         StringBuilder text = new StringBuilder();
@@ -58,7 +58,7 @@ final class SwarmJoinToken implements Command {
             text.append(answer.getToken()).append('\n');
         } else {
             text.append("To add a ").append(name).append(" to this swarm, run the following command:\n\n    ")
-                    .append(services.areInstalled() ? JoinLine.byService(answer) : JoinLine.byProcess(answer, name))
+                    .append(services.areInstalled() ? JoinCommandText.byService(answer) : JoinCommandText.byProcess(answer, name))
                     .append("\n\n");
         }
         invocation.out().append(text);

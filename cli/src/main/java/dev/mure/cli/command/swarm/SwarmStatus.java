@@ -3,7 +3,7 @@ package dev.mure.cli.command.swarm;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Listing;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class SwarmStatus implements Command {
     @Override
     public CommandSpec spec() {
-        return Formats.declareForTables(FlagSpecs.command("[OPTIONS]", "Show how the managers are.", "",
+        return FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS]", "Show how the managers are.", "",
                 "Answered by the leader; without one by the manager that is asked, as far as it can see."),
                 "Print only the managers' names.").build();
     }
@@ -44,7 +44,7 @@ final class SwarmStatus implements Command {
         if (flags.value("--format") == null) {
             invocation.out().append(summary(status, now));
         }
-        return Formats.print(listing(status, now, Listing.isTable(flags.value("--format"))), invocation);
+        return FormatFlags.print(listing(status, now, Listing.isTable(flags.value("--format"))), invocation);
     }
 
     private static String summary(GetSwarmStatusResponse status, Instant now) {
@@ -60,7 +60,7 @@ final class SwarmStatus implements Command {
             text.append("Level:   ").append(level(status)).append('\n');
         }
         if (status.getRoot().getReplacing()) {
-            text.append("Root:    ").append(RootWords.summary(status.getRoot())).append('\n');
+            text.append("Root:    ").append(RootRotationText.summary(status.getRoot())).append('\n');
         }
         text.append('\n');
         return text.toString();

@@ -4,7 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.Deadline;
 import dev.mure.v1.Consistency;
@@ -50,7 +50,7 @@ final class SwarmUnlock implements Command {
             try {
                 invocation.client().call(anything, GetClusterResponse.getDefaultInstance());
                 return;
-            } catch (CommandFailure e) {
+            } catch (CommandException e) {
                 invocation.environment().time().pause(PAUSE);
             }
         }

@@ -4,7 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.GetUnlockKeyRequest;
 import dev.mure.v1.GetUnlockKeyResponse;
@@ -40,7 +40,7 @@ final class SwarmUnlockKey implements Command {
                 .call(GetUnlockKeyRequest.getDefaultInstance(), GetUnlockKeyResponse.getDefaultInstance())
                 .getUnlockKey();
         if (key.isEmpty()) {
-            throw new CommandFailure(ExitCode.FAILURE, "no unlock key is set");
+            throw new CommandException(ExitCode.FAILURE, "no unlock key is set");
         }
         invocation.out().append(quiet ? key + "\n" : UnlockText.of(key));
         return ExitCode.OK;

@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.WrongUsage;
+import dev.mure.cli.process.UsageErrors;
 import dev.mure.v1.GetUnlockKeyRequest;
 import dev.mure.v1.GetUnlockKeyResponse;
 import dev.mure.v1.RotateDataKeyRequest;
@@ -42,7 +42,7 @@ final class SwarmUpdate implements Command {
         flags.noArguments();
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
                 && !flags.has(HISTORY)) {
-            throw new WrongUsage("nothing to change: give --autolock, --cert-expiry, --rotate-data-key or " + HISTORY);
+            throw new UsageErrors("nothing to change: give --autolock, --cert-expiry, --rotate-data-key or " + HISTORY);
         }
         OptionalInt history =
                 flags.has(HISTORY) ? OptionalInt.of(flags.count(HISTORY, LONGEST_HISTORY)) : OptionalInt.empty();

@@ -1,16 +1,16 @@
 package dev.mure.cli.command.tasks;
 
-import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.format.NaturalOrder;
-import dev.mure.cli.format.Ports;
-import dev.mure.cli.format.TroubleText;
+import dev.mure.cli.format.PortListText;
+import dev.mure.cli.format.TaskProblemText;
 import dev.mure.docker.DockerText;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
@@ -31,14 +31,14 @@ public final class TaskList {
 
     /** Adds the flags of such a list. */
     public static FlagSpecs declare(FlagSpecs specs) {
-        return StaleReads.declare(Formats.declareForLists(specs, "desired-state, id, name, node"))
+        return StaleReads.declare(FormatFlags.declareForLists(specs, "desired-state, id, name, node"))
                 .flag("--no-resolve", "Print ids in place of names.")
                 .flag("--no-trunc", "Do not shorten ids, images and, on a terminal, errors.");
     }
 
     /** What {@code --filter} asks for. */
     public static ListTasksRequest filter(Invocation invocation) {
-        Filters filters = new Filters(invocation.flags(), "desired-state", "id", "name", "node");
+        FilterFlag filters = new FilterFlag(invocation.flags(), "desired-state", "id", "name", "node");
         ListTasksRequest.Builder request =
                 ListTasksRequest.newBuilder().addAllIds(filters.of("id")).addAllNames(filters.of("name"))
                         .setConsistency(StaleReads.consistency(invocation.flags()));
@@ -99,10 +99,10 @@ public final class TaskList {
                     whole ? view.getImage() : DockerText.familiar(view.getImage()),
                     ids ? task.getNodeId() : view.getNodeName(),
                     DockerText.capital(DockerText.of(task.getDesired().getState())), currentState(task, invocation),
-                    error(view, whole, invocation), Ports.print(task.getStatus().getContainer().getPortsList()));
+                    error(view, whole, invocation), PortListText.print(task.getStatus().getContainer().getPortsList()));
             previous = name;
         }
-        Formats.print(listing, invocation);
+        FormatFlags.print(listing, invocation);
     }
 
     private static String name(TaskView view, boolean ids) {
@@ -124,7 +124,7 @@ public final class TaskList {
     private static String error(TaskView view, boolean whole, Invocation invocation) {
         String error = view.getTask().getStatus().getError();
         if (error.isEmpty() || !view.getTrouble().isEmpty()) {
-            String trouble = TroubleText.words(view, invocation.environment().time().now()).replace('\n', ' ');
+            String trouble = TaskProblemText.words(view, invocation.environment().time().now()).replace('\n', ' ');
             return trouble.isEmpty() ? "" : "\"" + trouble + "\"";
         }
         boolean cut = !whole && invocation.environment().screen().isTerminal()

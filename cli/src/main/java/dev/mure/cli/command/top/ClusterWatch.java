@@ -4,7 +4,7 @@ import dev.mure.cli.connect.Code;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.connect.MessageStream;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetClusterRequest;
@@ -43,9 +43,9 @@ final class ClusterWatch implements AutoCloseable {
                 return next();
             } catch (IOException e) {
                 if (tries >= client.managerCount()) {
-                    throw e.getCause() instanceof CommandFailure said
+                    throw e.getCause() instanceof CommandException said
                             ? said
-                            : new CommandFailure(ExitCode.UNREACHABLE,
+                            : new CommandException(ExitCode.UNREACHABLE,
                                     "cannot reach a manager at " + client.addresses() + ": " + e.getMessage());
                 }
             }
@@ -55,7 +55,7 @@ final class ClusterWatch implements AutoCloseable {
     /**
      * Waits for the next.
      *
-     * @throws IOException when a manager is lost; the next call asks another. Its cause is a {@link CommandFailure} if the manager said why
+     * @throws IOException when a manager is lost; the next call asks another. Its cause is a {@link CommandException} if the manager said why
      * @throws ControlException when it is no use to ask another
      */
     ClusterPicture next() throws IOException {
@@ -72,7 +72,7 @@ final class ClusterWatch implements AutoCloseable {
             if (e.code() != Code.UNIMPLEMENTED) {
                 throw e;
             }
-            throw new IOException(e.getMessage(), new CommandFailure(ExitCode.FAILURE,
+            throw new IOException(e.getMessage(), new CommandException(ExitCode.FAILURE,
                     "top: needs a newer version on the managers; 'mure service ls' and 'mure explain' tell the same"));
         }
     }

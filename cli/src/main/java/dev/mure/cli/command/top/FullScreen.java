@@ -25,7 +25,7 @@ final class FullScreen implements AutoCloseable {
     }
 
     /** Writes the lines that have changed. */
-    synchronized void show(List<Line> lines) {
+    synchronized void show(List<StyledLine> lines) {
         if (closed) {
             return;
         }

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.top;
 
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.Terminal;
 import dev.mure.cli.process.TimeSource;
@@ -30,10 +30,10 @@ final class LiveTop {
     private final ControlClient client;
     private final TimeSource time;
     private final FullScreen screen;
-    private Sight sight;
-    private View view = View.START;
+    private TopSnapshot sight;
+    private ViewState view = ViewState.START;
     private TerminalSize size;
-    private Optional<Inquiry> inquiry = Optional.empty();
+    private Optional<DetailPoller> inquiry = Optional.empty();
     private boolean over;
 
     LiveTop(ControlClient client, TimeSource time, FullScreen screen, TerminalSize size, ClusterPicture first) {
@@ -41,7 +41,7 @@ final class LiveTop {
         this.time = time;
         this.screen = screen;
         this.size = size;
-        sight = Sight.of(first, Duration.ofNanos(time.nanoTime()));
+        sight = TopSnapshot.of(first, Duration.ofNanos(time.nanoTime()));
     }
 
     /** Until the user quits. */
@@ -63,22 +63,22 @@ final class LiveTop {
                 }
             }
         } finally {
-            inquiry.ifPresent(Inquiry::close);
+            inquiry.ifPresent(DetailPoller::close);
         }
     }
 
-    private Frame frame() {
-        return new Frame(sight, view, size.getRows() > 0 ? size.getRows() : USUAL_ROWS,
+    private ScreenFrame frame() {
+        return new ScreenFrame(sight, view, size.getRows() > 0 ? size.getRows() : USUAL_ROWS,
                 size.getColumns() > 0 ? size.getColumns() : Screen.DEFAULT_COLUMNS);
     }
 
     /** Only about what is seen. */
     private void inquire() {
-        Optional<Subject> about = view.opened().map(View.Opened::subject);
+        Optional<RowSubject> about = view.opened().map(ViewState.Opened::subject);
         if (inquiry.isEmpty() || !about.equals(sight.answers().about())) {
-            inquiry.ifPresent(Inquiry::close);
-            sight = sight.with(Sight.Answers.none(about));
-            inquiry = Optional.of(Inquiry.begin(client, about, this::tell));
+            inquiry.ifPresent(DetailPoller::close);
+            sight = sight.with(TopSnapshot.Answers.none(about));
+            inquiry = Optional.of(DetailPoller.begin(client, about, this::tell));
         }
     }
 
@@ -88,7 +88,7 @@ final class LiveTop {
                 ClusterPicture picture = watch.next();
                 tell(old -> old.heard(picture));
             } catch (IOException e) {
-                String said = e.getCause() instanceof CommandFailure failure ? failure.getMessage() : "";
+                String said = e.getCause() instanceof CommandException failure ? failure.getMessage() : "";
                 tell(old -> old.lost(said));
                 time.pause(NEXT_MANAGER);
             }
@@ -103,7 +103,7 @@ final class LiveTop {
                     time.pause(REST_OF_KEY);
                     count += keys.readNBytes(bytes, count, Math.min(keys.available(), bytes.length - count));
                 }
-                Key.parse(new String(bytes, 0, count, StandardCharsets.UTF_8)).forEach(key -> post(() -> press(key)));
+                KeyPress.parse(new String(bytes, 0, count, StandardCharsets.UTF_8)).forEach(key -> post(() -> press(key)));
             }
         } catch (IOException e) {
             // The terminal is gone, as at the end of its input.
@@ -111,16 +111,16 @@ final class LiveTop {
         post(() -> over = true);
     }
 
-    private void press(Key key) {
-        if (key.kind() == Key.Kind.REDRAW) {
+    private void press(KeyPress key) {
+        if (key.kind() == KeyPress.Kind.REDRAW) {
             screen.forget();
         }
-        Optional<View> next = frame().press(key);
+        Optional<ViewState> next = frame().press(key);
         over = next.isEmpty();
         view = next.orElse(view);
     }
 
-    private void tell(UnaryOperator<Sight> news) {
+    private void tell(UnaryOperator<TopSnapshot> news) {
         post(() -> sight = news.apply(sight));
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.top;
 
-import dev.mure.cli.command.top.Line.Look;
-import dev.mure.cli.command.top.Page.Block;
+import dev.mure.cli.command.top.StyledLine.Look;
+import dev.mure.cli.command.top.TopPage.Block;
 import dev.mure.v1.Group;
 import dev.mure.v1.ManagerSummary;
 import dev.mure.v1.NodeSummary;
@@ -25,7 +25,7 @@ final class NodesPage {
     private NodesPage() {}
 
     /** @param find only those that have it in their name */
-    static Page of(Sight sight, String find, int width) {
+    static TopPage of(TopSnapshot sight, String find, int width) {
         List<NodeSummary> nodes = sight.picture().nodes().stream()
                 .filter(node -> node.getAgent() && OverviewPage.has(find, node.getName()))
                 .sorted(Comparator.comparingInt(NodeSummary::getGroupValue))
@@ -33,39 +33,39 @@ final class NodesPage {
         Map<String, Usage> usage = sight.usage().getNodesList().stream()
                 .collect(Collectors.toMap(NodeUsage::getNodeId, NodeUsage::getUsage, (first, _) -> first));
         int nameWidth = 2 + Math.min(width / 3,
-                nodes.stream().mapToInt(node -> Line.of(node.getName()).width()).max().orElse(0));
+                nodes.stream().mapToInt(node -> StyledLine.of(node.getName()).width()).max().orElse(0));
         List<Block> blocks = new ArrayList<>();
-        blocks.add(Block.of(Line.EMPTY, Line.of("Nodes", Look.STRONG).plus(" " + nodes.size(), Look.FAINT)
-                .fit(Page.MARGIN + nameWidth + STATE_WIDTH + MOST_CELLS)
-                .plus(Line.of("TASKS", Look.FAINT).right(COUNT_WIDTH))
-                .plus(Words.USAGE_HEADING)
+        blocks.add(Block.of(StyledLine.EMPTY, StyledLine.of("Nodes", Look.STRONG).plus(" " + nodes.size(), Look.FAINT)
+                .fit(TopPage.MARGIN + nameWidth + STATE_WIDTH + MOST_CELLS)
+                .plus(StyledLine.of("TASKS", Look.FAINT).right(COUNT_WIDTH))
+                .plus(TopText.USAGE_HEADING)
                 .plus("  SET ASIDE", Look.FAINT)));
         for (NodeSummary node : nodes) {
-            blocks.add(new Block(Optional.of(Subject.of(node)), List.of(Line.of(node.getName(), Look.STRONG)
+            blocks.add(new Block(Optional.of(RowSubject.of(node)), List.of(StyledLine.of(node.getName(), Look.STRONG)
                     .cut(nameWidth - 2).fit(nameWidth)
                     .plus(state(node).fit(STATE_WIDTH))
-                    .plus(Marks.of(node.getCells(), MOST_CELLS).fit(MOST_CELLS))
-                    .plus(Line.of(Integer.toString(Marks.count(node.getCells())), Look.FAINT).right(COUNT_WIDTH))
-                    .plus(Words.columns(Optional.ofNullable(usage.get(node.getId()))))
-                    .plus("  " + Words.setAside(node), Look.FAINT))));
+                    .plus(TaskGlyphs.of(node.getCells(), MOST_CELLS).fit(MOST_CELLS))
+                    .plus(StyledLine.of(Integer.toString(TaskGlyphs.count(node.getCells())), Look.FAINT).right(COUNT_WIDTH))
+                    .plus(TopText.columns(Optional.ofNullable(usage.get(node.getId()))))
+                    .plus("  " + TopText.setAside(node), Look.FAINT))));
         }
-        blocks.add(Block.of(Line.EMPTY, sight.picture().cluster().getManagersList().stream()
+        blocks.add(Block.of(StyledLine.EMPTY, sight.picture().cluster().getManagersList().stream()
                 .map(NodesPage::manager)
-                .reduce(Line.of("Managers", Look.STRONG), Line::plus)));
-        return new Page(OverviewPage.head(sight, width), blocks);
+                .reduce(StyledLine.of("Managers", Look.STRONG), StyledLine::plus)));
+        return new TopPage(OverviewPage.head(sight, width), blocks);
     }
 
-    static Line state(NodeSummary node) {
-        return Line.of(Words.state(node),
-                node.getGroup() == Group.GROUP_RUNS ? Look.FAINT : Words.look(node.getGroup()));
+    static StyledLine state(NodeSummary node) {
+        return StyledLine.of(TopText.state(node),
+                node.getGroup() == Group.GROUP_RUNS ? Look.FAINT : TopText.look(node.getGroup()));
     }
 
-    private static Line manager(ManagerSummary manager) {
+    private static StyledLine manager(ManagerSummary manager) {
         if (!manager.getReachable()) {
-            return Line.of("  ✗ " + manager.getName() + " is unreachable", Look.BAD);
+            return StyledLine.of("  ✗ " + manager.getName() + " is unreachable", Look.BAD);
         }
         return manager.getLeader()
-                ? Line.of("  ● ", Look.GOOD).plus(manager.getName() + " leads")
-                : Line.of("  ○ ", Look.FAINT).plus(manager.getName());
+                ? StyledLine.of("  ● ", Look.GOOD).plus(manager.getName() + " leads")
+                : StyledLine.of("  ○ ", Look.FAINT).plus(manager.getName());
     }
 }

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.top;
 
-import dev.mure.cli.command.top.Line.Look;
-import dev.mure.cli.command.top.Page.Block;
+import dev.mure.cli.command.top.StyledLine.Look;
+import dev.mure.cli.command.top.TopPage.Block;
 import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Group;
@@ -40,7 +40,7 @@ final class OverviewPage {
      * @param summary what is the matter
      * @param aside the last line of output or else the next step; the image of what runs
      */
-    private record Row(Subject subject, Group group, String name, Line cells, String count, Optional<Usage> usage,
+    private record Row(RowSubject subject, Group group, String name, StyledLine cells, String count, Optional<Usage> usage,
             String summary, String aside) {}
 
     private final List<Row> rows;
@@ -51,14 +51,14 @@ final class OverviewPage {
 
     private OverviewPage(List<Row> rows, int width) {
         this.rows = rows;
-        this.width = width - Page.MARGIN;
-        nameWidth = Math.max(LEAST_NAME, Math.min(width / 3, widest(row -> Line.of(row.name()))));
+        this.width = width - TopPage.MARGIN;
+        nameWidth = Math.max(LEAST_NAME, Math.min(width / 3, widest(row -> StyledLine.of(row.name()))));
         cellsWidth = Math.max(LEAST_CELLS, widest(Row::cells));
-        countWidth = widest(row -> Line.of(row.count()));
+        countWidth = widest(row -> StyledLine.of(row.count()));
     }
 
     /** @param find only what has it in its name, stack or image */
-    static Page of(Sight sight, String find, int width) {
+    static TopPage of(TopSnapshot sight, String find, int width) {
         ClusterPicture picture = sight.picture();
         Map<String, Usage> usage = sight.usage().getServicesList().stream()
                 .collect(Collectors.toMap(ServiceUsage::getServiceId, ServiceUsage::getUsage, (first, _) -> first));
@@ -72,18 +72,18 @@ final class OverviewPage {
         picture.services().stream()
                 .filter(service -> has(find, service.getName(), service.getStack(), service.getImage()))
                 .forEach(service -> rows.add(row(service, Optional.ofNullable(usage.get(service.getId())), sight)));
-        return new Page(head(sight, width), rows.isEmpty()
-                ? List.of(Block.of(Line.EMPTY, Line.of(find.isEmpty()
+        return new TopPage(head(sight, width), rows.isEmpty()
+                ? List.of(Block.of(StyledLine.EMPTY, StyledLine.of(find.isEmpty()
                         ? "'mure service create' or 'mure stack deploy' starts the first."
                         : "No service or node has that in its name.", Look.FAINT)))
                 : new OverviewPage(rows, width).blocks());
     }
 
     /** Of the cluster as a whole. */
-    static List<Line> head(Sight sight, int width) {
+    static List<StyledLine> head(TopSnapshot sight, int width) {
         ClusterSummary cluster = sight.picture().cluster();
-        List<Line> head = new ArrayList<>(List.of(Line.of(Words.heading(cluster), Look.STRONG)));
-        head.addAll(Line.wrapped(Words.tasks(cluster) + ' ' + Words.use(sight.usage()), Look.FAINT, width));
+        List<StyledLine> head = new ArrayList<>(List.of(StyledLine.of(TopText.heading(cluster), Look.STRONG)));
+        head.addAll(StyledLine.wrapped(TopText.tasks(cluster) + ' ' + TopText.use(sight.usage()), Look.FAINT, width));
         return head;
     }
 
@@ -92,46 +92,46 @@ final class OverviewPage {
     }
 
     private static Row row(Explanation ofCluster) {
-        return new Row(new Subject(Subject.Kind.CLUSTER, ofCluster.getCause()),
+        return new Row(new RowSubject(RowSubject.Kind.CLUSTER, ofCluster.getCause()),
                 ofCluster.getUrgency() == Urgency.URGENCY_WAITS ? Group.GROUP_WAITS : Group.GROUP_BROKEN, "cluster",
-                Line.EMPTY, "", Optional.empty(), ofCluster.getSummary(), aside(ofCluster));
+                StyledLine.EMPTY, "", Optional.empty(), ofCluster.getSummary(), aside(ofCluster));
     }
 
     private static Row row(NodeSummary node) {
         boolean runs = node.getGroup() == Group.GROUP_RUNS;
-        return new Row(Subject.of(node), node.getGroup(), node.getName(), Line.of("node", Look.FAINT), "",
+        return new Row(RowSubject.of(node), node.getGroup(), node.getName(), StyledLine.of("node", Look.FAINT), "",
                 Optional.empty(), runs ? "" : node.getExplanation().getSummary(),
-                runs ? Words.state(node) : aside(node.getExplanation()));
+                runs ? TopText.state(node) : aside(node.getExplanation()));
     }
 
-    private static Row row(ServiceSummary service, Optional<Usage> usage, Sight sight) {
+    private static Row row(ServiceSummary service, Optional<Usage> usage, TopSnapshot sight) {
         boolean runs = service.getGroup() == Group.GROUP_RUNS;
         String summary = service.getExplanation().getSummary();
         String aside = aside(service.getExplanation());
         if (runs) {
             summary = "";
-            aside = Words.shortImage(service);
+            aside = TopText.shortImage(service);
         } else if (service.getGroup() == Group.GROUP_ROLLING_OUT && service.hasRollout()) {
             aside = summary.isEmpty()
-                    ? String.join(" · ", Words.waits(service.getRollout(), sight.clockMillis()))
+                    ? String.join(" · ", TopText.waits(service.getRollout(), sight.clockMillis()))
                     : summary;
-            summary = Words.progress(service);
+            summary = TopText.progress(service);
         } else if (summary.isEmpty()) {
             summary = service.getRemoved()
                     ? "is being removed"
-                    : service.getJob() ? "is at work" : "starts " + Words.shortImage(service);
+                    : service.getJob() ? "is at work" : "starts " + TopText.shortImage(service);
         }
-        return new Row(Subject.of(service), service.getGroup(), service.getName(),
-                Marks.of(service.getCells(), runs ? MOST_CELLS_THAT_RUN : MOST_CELLS),
-                Words.share(service), usage, summary, aside);
+        return new Row(RowSubject.of(service), service.getGroup(), service.getName(),
+                TaskGlyphs.of(service.getCells(), runs ? MOST_CELLS_THAT_RUN : MOST_CELLS),
+                TopText.share(service), usage, summary, aside);
     }
 
     private static String aside(Explanation trouble) {
         return trouble.getLastOutputCount() > 0 ? "| " + trouble.getLastOutputList().getLast() : trouble.getStep();
     }
 
-    private int widest(Function<Row, Line> part) {
-        return rows.stream().map(part).mapToInt(Line::width).max().orElse(0);
+    private int widest(Function<Row, StyledLine> part) {
+        return rows.stream().map(part).mapToInt(StyledLine::width).max().orElse(0);
     }
 
     private List<Block> blocks() {
@@ -139,12 +139,12 @@ final class OverviewPage {
         for (Map.Entry<Group, String> group : GROUPS) {
             List<Row> members = rows.stream().filter(row -> groupOf(row) == group.getKey()).toList();
             if (!members.isEmpty()) {
-                Line title = Line.of("● ", Words.look(group.getKey())).plus(group.getValue(), Look.STRONG)
+                StyledLine title = StyledLine.of("● ", TopText.look(group.getKey())).plus(group.getValue(), Look.STRONG)
                         .plus(" " + members.size(), Look.FAINT);
                 boolean measured = members.stream().anyMatch(row -> row.usage().isPresent());
-                blocks.add(Block.of(Line.EMPTY, measured
-                        ? title.fit(Page.MARGIN + nameWidth + cellsWidth + countWidth + 2 * GAP.length())
-                                .plus(Words.USAGE_HEADING)
+                blocks.add(Block.of(StyledLine.EMPTY, measured
+                        ? title.fit(TopPage.MARGIN + nameWidth + cellsWidth + countWidth + 2 * GAP.length())
+                                .plus(TopText.USAGE_HEADING)
                         : title));
                 members.forEach(row -> blocks.add(new Block(Optional.of(row.subject()), lines(row))));
             }
@@ -157,22 +157,22 @@ final class OverviewPage {
         return GROUPS.stream().anyMatch(group -> group.getKey() == row.group()) ? row.group() : Group.GROUP_WAITS;
     }
 
-    private List<Line> lines(Row row) {
-        Line figures = Line.of(row.name(), Look.STRONG).fit(nameWidth).plus(GAP)
+    private List<StyledLine> lines(Row row) {
+        StyledLine figures = StyledLine.of(row.name(), Look.STRONG).fit(nameWidth).plus(GAP)
                 .plus(row.cells().fit(cellsWidth)).plus(GAP)
-                .plus(Line.of(row.count(), row.group() == Group.GROUP_BROKEN ? Look.BAD : Look.FAINT).right(countWidth))
-                .plus(Words.columns(row.usage())).plus(GAP);
-        Line aside = Line.of(row.aside(), Look.FAINT);
+                .plus(StyledLine.of(row.count(), row.group() == Group.GROUP_BROKEN ? Look.BAD : Look.FAINT).right(countWidth))
+                .plus(TopText.columns(row.usage())).plus(GAP);
+        StyledLine aside = StyledLine.of(row.aside(), Look.FAINT);
         if (row.summary().isEmpty()) {
             return List.of(figures.plus(aside));
         }
         boolean beside = width - figures.width() >= LEAST_WORDS;
-        Line indent = Line.EMPTY.fit(beside ? figures.width() : GAP.length());
-        List<Line> words = new ArrayList<>(Line.wrapped(row.summary(), Look.PLAIN, width - indent.width()));
+        StyledLine indent = StyledLine.EMPTY.fit(beside ? figures.width() : GAP.length());
+        List<StyledLine> words = new ArrayList<>(StyledLine.wrapped(row.summary(), Look.PLAIN, width - indent.width()));
         if (!row.aside().isEmpty()) {
             words.add(aside);
         }
-        List<Line> lines =
+        List<StyledLine> lines =
                 new ArrayList<>(List.of(beside && !words.isEmpty() ? figures.plus(words.removeFirst()) : figures));
         words.stream().map(indent::plus).forEach(lines::add);
         return lines;

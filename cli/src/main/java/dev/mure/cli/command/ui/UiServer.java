@@ -5,7 +5,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.mure.cli.connect.Code;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -34,15 +34,15 @@ final class UiServer implements AutoCloseable {
     /** For the command line of a browser, which all users of the machine can read: it is exchanged for the key, once. */
     private final String ticket = secret();
     private final AtomicBoolean ticketUsed = new AtomicBoolean();
-    private final Relay relay;
-    private final Shells shells;
+    private final ControlProxy relay;
+    private final ExecSessions shells;
     private final String context;
     private final List<String> managerFlags;
 
     private UiServer(HttpServer server, ControlClient client, String context, List<String> managerFlags) {
         this.server = server;
-        this.relay = new Relay(client);
-        this.shells = new Shells(client);
+        this.relay = new ControlProxy(client);
+        this.shells = new ExecSessions(client);
         this.context = context;
         this.managerFlags = managerFlags;
     }
@@ -90,22 +90,22 @@ final class UiServer implements AutoCloseable {
 
     private void serve(HttpExchange http) throws IOException {
         try (http) {
-            Exchange exchange = new Exchange(http);
+            UiExchange exchange = new UiExchange(http);
             try {
                 route(exchange);
-            } catch (CommandFailure e) {
+            } catch (CommandException e) {
                 exchange.fail(e);
             }
         }
     }
 
-    private void route(Exchange exchange) throws IOException {
+    private void route(UiExchange exchange) throws IOException {
         if (!OWN_HOST.matcher(exchange.header("Host")).matches()) {
             throw new ControlException(Code.PERMISSION_DENIED, "these pages are at 127.0.0.1 and localhost only");
         }
         String path = exchange.path();
         if (exchange.isGet()) {
-            PageFiles.send(path, exchange);
+            StaticFiles.send(path, exchange);
             return;
         }
         String shown = exchange.header("Mure-Key");
@@ -115,14 +115,14 @@ final class UiServer implements AutoCloseable {
                     "the key is missing or not this one's: open the address that 'mure ui' printed");
         }
         if (opening) {
-            exchange.answer(Json.of(json -> {
+            exchange.answer(UiJson.of(json -> {
                 json.name("key").value(key).name("context").value(context).name("flags").beginArray();
                 for (String flag : managerFlags) {
                     json.value(flag);
                 }
                 json.endArray();
             }));
-        } else if (path.startsWith(Shells.PATH)) {
+        } else if (path.startsWith(ExecSessions.PATH)) {
             shells.serve(exchange);
         } else {
             relay.serve(exchange);

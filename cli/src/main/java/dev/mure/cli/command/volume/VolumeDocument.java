@@ -1,7 +1,7 @@
 package dev.mure.cli.command.volume;
 
 import dev.mure.docker.DockerText;
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.VolumeNode;
@@ -18,9 +18,9 @@ final class VolumeDocument {
 
     private VolumeDocument() {}
 
-    static Document of(VolumeView view) {
+    static TemplateObject of(VolumeView view) {
         NamedObject volume = view.getVolume();
-        Document document = new Document();
+        TemplateObject document = new TemplateObject();
         document.put("CreatedAt", DockerText.of(volume.getMeta().getCreatedAt()));
         document.put("Driver", DRIVER);
         document.put("Labels", map(volume.getLabelsList()));
@@ -35,8 +35,8 @@ final class VolumeDocument {
         return document;
     }
 
-    private static Document node(VolumeNode node) {
-        Document document = new Document();
+    private static TemplateObject node(VolumeNode node) {
+        TemplateObject document = new TemplateObject();
         document.put("ID", node.getId());
         document.put("Hostname", node.getName());
         document.put("State", DockerText.of(node.getState()));

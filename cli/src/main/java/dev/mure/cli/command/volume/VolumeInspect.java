@@ -1,7 +1,7 @@
 package dev.mure.cli.command.volume;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Documents;
+import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
@@ -45,7 +45,7 @@ final class VolumeInspect implements Command {
                 missing.add(name);
             }
         }
-        Documents.print(invocation, documents);
+        InspectFlags.print(invocation, documents);
         for (String name : missing) {
             invocation.err().append("mure: no such volume: ").append(name).append('\n');
         }

@@ -1,10 +1,10 @@
 package dev.mure.cli.command.volume;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Filters;
+import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.Formats;
+import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.Listing;
@@ -28,7 +28,7 @@ final class VolumeList implements Command {
 
     @Override
     public CommandSpec spec() {
-        return StaleReads.declare(Formats.declareForTables(
+        return StaleReads.declare(FormatFlags.declareForTables(
                 FlagSpecs.command("[OPTIONS]", "List the volumes whose data is on one node.").list("-f", "--filter",
                         "KEY=VALUE",
                         "Show only what matches: dangling, driver, label, name, node. May be repeated."),
@@ -41,7 +41,7 @@ final class VolumeList implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.noArguments();
-        Filters filters = new Filters(flags, "dangling", "driver", "label", "name", "node");
+        FilterFlag filters = new FilterFlag(flags, "dangling", "driver", "label", "name", "node");
         for (String dangling : filters.of("dangling")) {
             if (!dangling.equals("true") && !dangling.equals("false")) {
                 throw Flags.invalid("--filter dangling", dangling, "true or false");
@@ -69,10 +69,10 @@ final class VolumeList implements Command {
             }
             return ExitCode.OK;
         }
-        return Formats.print(listing(rows), invocation);
+        return FormatFlags.print(listing(rows), invocation);
     }
 
-    private static boolean matches(VolumeView volume, VolumeNode node, Filters filters) {
+    private static boolean matches(VolumeView volume, VolumeNode node, FilterFlag filters) {
         return anyOf(filters.of("dangling"), node.getUsersCount() == 0 ? "true" : "false")
                 && anyOf(filters.of("driver"), VolumeDocument.DRIVER)
                 && anyOf(filters.of("node"), node.getName(), node.getId())

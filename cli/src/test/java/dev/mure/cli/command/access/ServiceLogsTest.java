@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.Label;
 import dev.mure.v1.LogLine;
@@ -56,10 +56,10 @@ class ServiceLogsTest extends TestWithManager {
 
     @Test
     void printsLinesBehindTheNamesOfTheirTasks() {
-        manager.answer("ReadLogs", FakeManager.stream(
+        manager.answer("ReadLogs", StubHttpManager.stream(
                 List.of(FIRST, SECOND, line(FIRST, 1, "one\n"), line(SECOND, 2, "two\n")), "{}"));
 
-        assertThat(mure("service", "logs", "redis")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("service", "logs", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 redis.5.8yq7klgoqff1@h1     | one
                 redis.12.4bmazjgp2zlf@h1    | two
                 """, ""));
@@ -74,7 +74,7 @@ class ServiceLogsTest extends TestWithManager {
 
     @Test
     void piecesOfOneLineStayTogether() {
-        manager.answer("ReadLogs", FakeManager.stream(List.of(FIRST, SECOND, line(FIRST, 1, "a long "),
+        manager.answer("ReadLogs", StubHttpManager.stream(List.of(FIRST, SECOND, line(FIRST, 1, "a long "),
                 line(FIRST, 1, "line\n"), line(FIRST, 2, "cut"), line(SECOND, 2, "off\n")), "{}"));
         assertThat(mure("service", "logs", "--no-task-ids", "redis").out()).isEqualTo("""
                 redis.5@h1     | a long line
@@ -87,12 +87,12 @@ class ServiceLogsTest extends TestWithManager {
     @Test
     void goesOnWhereAStreamBroke() throws Exception {
         ReadLogsResponse line = line(FIRST, 7, "one\n");
-        FakeManager.Answer first = FakeManager.stream(List.of(FIRST, line), "{\"error\":{\"code\":\"unavailable\"}}");
-        FakeManager.Answer rest = FakeManager.stream(List.of(), "{}");
+        StubHttpManager.Answer first = StubHttpManager.stream(List.of(FIRST, line), "{\"error\":{\"code\":\"unavailable\"}}");
+        StubHttpManager.Answer rest = StubHttpManager.stream(List.of(), "{}");
         AtomicBoolean asked = new AtomicBoolean();
         manager.answer("ReadLogs", (out, in) -> (asked.getAndSet(true) ? rest : first).send(out, in));
 
-        assertThat(mure("service", "logs", "-f", "--raw", "redis")).isEqualTo(new Run(ExitCode.OK, "one\n", ""));
+        assertThat(mure("service", "logs", "-f", "--raw", "redis")).isEqualTo(new CliRun(ExitCode.OK, "one\n", ""));
 
         byte[] body = manager.bodies("ReadLogs").get(1);
         LogPosition place = ReadLogsRequest.parseFrom(Arrays.copyOfRange(body, 5, body.length)).getReceived(0)
@@ -103,11 +103,11 @@ class ServiceLogsTest extends TestWithManager {
 
     @Test
     void saysWhatIsMissing() {
-        manager.answer("ReadLogs", FakeManager.stream(List.of(FIRST,
+        manager.answer("ReadLogs", StubHttpManager.stream(List.of(FIRST,
                 ReadLogsResponse.newBuilder().setTrouble("node h2 can't be reached").build(),
                 line(FIRST, 1, "one\n")), "{}"));
         assertThat(mure("service", "logs", "--raw", "redis"))
-                .isEqualTo(new Run(ExitCode.OK, "one\n", "mure: node h2 can't be reached\n"));
+                .isEqualTo(new CliRun(ExitCode.OK, "one\n", "mure: node h2 can't be reached\n"));
     }
 
     @ParameterizedTest
@@ -116,7 +116,7 @@ class ServiceLogsTest extends TestWithManager {
         "--since yesterday redis|invalid value \"yesterday\" for --since: expected a time such as",
         "-f|missing argument: SERVICE"})
     void badInputIsNamed(String arguments, String message) {
-        Run run = mure(("service logs " + arguments).split(" "));
+        CliRun run = mure(("service logs " + arguments).split(" "));
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: " + message);
     }

@@ -32,15 +32,15 @@ class ZshScriptTest extends TestWithManager {
             mure config create motd FOLDER/_m       | mure config create motd FOLDER/_mure
             """)
     void completes(String typed, String completed) throws IOException, InterruptedException {
-        Files.writeString(folder.resolve("_mure"), mure("completion", "zsh").out());
-        Path script = folder.resolve("complete.zsh");
+        Files.writeString(directory.resolve("_mure"), mure("completion", "zsh").out());
+        Path script = directory.resolve("complete.zsh");
         try (var resource = ZshScriptTest.class.getResourceAsStream("complete.zsh")) {
             Files.copy(resource, script);
         }
-        Process zsh = new ProcessBuilder("/usr/bin/zsh", "-f", script.toString(), folder.toString(),
-                typed.replace("FOLDER", folder.toString())).redirectErrorStream(true).start();
+        Process zsh = new ProcessBuilder("/usr/bin/zsh", "-f", script.toString(), directory.toString(),
+                typed.replace("FOLDER", directory.toString())).redirectErrorStream(true).start();
         String said = new String(zsh.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(zsh.waitFor()).isZero();
-        assertThat(said.strip()).isEqualTo(completed.replace("FOLDER", folder.toString()));
+        assertThat(said.strip()).isEqualTo(completed.replace("FOLDER", directory.toString()));
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -25,59 +25,59 @@ class ContextTest {
     private static final String CA = "-----BEGIN CERTIFICATE-----\nAAAC\n-----END CERTIFICATE-----\n";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path bundle;
 
     @BeforeEach
     void writeTheBundle() throws IOException {
-        bundle = Files.writeString(folder.resolve("alice.pem"), KEY + CERTIFICATE + CA);
+        bundle = Files.writeString(directory.resolve("alice.pem"), KEY + CERTIFICATE + CA);
     }
 
-    private Run mure(String... arguments) {
+    private CliRun mure(String... arguments) {
         return with(Map.of(), arguments);
     }
 
-    private Run with(Map<String, String> more, String... arguments) {
-        Map<String, String> variables = new HashMap<>(Map.of("MURE_CONFIG", folder.resolve("config").toString(),
+    private CliRun with(Map<String, String> more, String... arguments) {
+        Map<String, String> variables = new HashMap<>(Map.of("MURE_CONFIG", directory.resolve("config").toString(),
                 "MURE_DATA_DIR", "/data"));
         variables.putAll(more);
-        return Run.of(variables, new FakeTime(), arguments);
+        return CliRun.of(variables, new FakeTime(), arguments);
     }
 
-    private Run create(String name) {
+    private CliRun create(String name) {
         return mure("context", "create", name, "--host", "tcp://m1:7372", "--host", "tcp://m2:7372", "--cert",
                 bundle.toString(), "--description", "the real one");
     }
 
     @Test
     void createsChoosesAndRemoves() throws IOException {
-        assertThat(create("prod")).isEqualTo(new Run(ExitCode.OK, "prod\n", "Successfully created context \"prod\"\n"));
+        assertThat(create("prod")).isEqualTo(new CliRun(ExitCode.OK, "prod\n", "Successfully created context \"prod\"\n"));
         assertThat(mure("context", "ls").out().lines().map(String::stripTrailing)).containsExactly(
                 "NAME        DESCRIPTION                             ENDPOINT                      ERROR",
                 "default *   MURE_HOST, else this machine's socket   unix:///data/mure.sock",
                 "prod        the real one                            tcp://m1:7372,tcp://m2:7372");
         assertThat(mure("context", "use", "prod"))
-                .isEqualTo(new Run(ExitCode.OK, "prod\n", "Current context is now \"prod\"\n"));
+                .isEqualTo(new CliRun(ExitCode.OK, "prod\n", "Current context is now \"prod\"\n"));
         assertThat(mure("context", "show").out()).isEqualTo("prod\n");
         assertThat(mure("--context", "default", "context", "show").out()).isEqualTo("default\n");
         assertThat(with(Map.of("MURE_HOST", "unix:///x"), "context", "show").out()).isEqualTo("default\n");
         assertThat(mure("context", "ls", "--format", "{{.Name}} {{.Current}}").out())
                 .isEqualTo("default false\nprod true\n");
-        Path file = folder.resolve("config/contexts/prod.json");
+        Path file = directory.resolve("config/contexts/prod.json");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("rw-------");
         assertThat(mure("context", "rm", "prod").err())
                 .isEqualTo("mure: context \"prod\" is in use, set -f flag to force remove\n");
-        assertThat(mure("context", "rm", "-f", "prod")).isEqualTo(new Run(ExitCode.OK, "prod\n", ""));
+        assertThat(mure("context", "rm", "-f", "prod")).isEqualTo(new CliRun(ExitCode.OK, "prod\n", ""));
         assertThat(mure("context", "show").out()).isEqualTo("default\n");
         assertThat(file).doesNotExist();
     }
 
     @Test
     void takesKeyAndAuthorityFromFilesOfTheirOwn() throws IOException {
-        Path key = Files.writeString(folder.resolve("key"), KEY);
-        Path certificate = Files.writeString(folder.resolve("cert"), CERTIFICATE);
-        Path authority = Files.writeString(folder.resolve("ca"), CA);
+        Path key = Files.writeString(directory.resolve("key"), KEY);
+        Path certificate = Files.writeString(directory.resolve("cert"), CERTIFICATE);
+        Path authority = Files.writeString(directory.resolve("ca"), CA);
         assertThat(mure("context", "create", "a", "--host", "tcp://m1:1", "--cert", certificate.toString(), "--key",
                 key.toString(), "--ca", authority.toString()).exitCode()).isEqualTo(ExitCode.OK);
         create("b");
@@ -92,13 +92,13 @@ class ContextTest {
     void readsFilesAsEditorsSaveThem(String charset) throws IOException {
         create("prod");
         String text = "\uFEFF" + mure("context", "export", "prod", "-").out().replace("\n", "\r\n");
-        Path saved = Files.write(folder.resolve("saved"), text.getBytes(Charset.forName(charset)));
+        Path saved = Files.write(directory.resolve("saved"), text.getBytes(Charset.forName(charset)));
         assertThat(mure("context", "import", "copy", saved.toString()).exitCode()).isEqualTo(ExitCode.OK);
 
         Files.write(bundle, ("\uFEFF" + KEY + CERTIFICATE + CA).getBytes(Charset.forName(charset)));
         assertThat(create("again").exitCode()).isEqualTo(ExitCode.OK);
 
-        Files.write(folder.resolve("config/current-context"), "\uFEFFcopy\r\n".getBytes(Charset.forName(charset)));
+        Files.write(directory.resolve("config/current-context"), "\uFEFFcopy\r\n".getBytes(Charset.forName(charset)));
         assertThat(mure("context", "show").out()).isEqualTo("copy\n");
     }
 
@@ -112,13 +112,13 @@ class ContextTest {
     @Test
     void exportsAndImports() throws IOException {
         create("prod");
-        String file = folder.resolve("prod.murecontext").toString();
+        String file = directory.resolve("prod.murecontext").toString();
         assertThat(mure("context", "export", "prod", file).err()).isEqualTo("Written file \"" + file + "\"\n");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(Path.of(file))))
                 .isEqualTo("rw-------");
         assertThat(mure("context", "export", "prod", file).err()).contains("it exists already");
         assertThat(mure("context", "import", "copy", file))
-                .isEqualTo(new Run(ExitCode.OK, "copy\n", "Successfully imported context \"copy\"\n"));
+                .isEqualTo(new CliRun(ExitCode.OK, "copy\n", "Successfully imported context \"copy\"\n"));
         assertThat(mure("context", "export", "copy", "-").out())
                 .isEqualTo(mure("context", "export", "prod", "-").out().replace("\"prod\"", "\"copy\""));
     }
@@ -141,16 +141,16 @@ class ContextTest {
         "import a /no/such                             | can't read /no/such: no such file",
         "inspect nosuch                                | context \"nosuch\" not found"})
     void saysWhatIsWrong(String arguments, String line) {
-        Run run = mure(("context " + arguments).split(" +"));
+        CliRun run = mure(("context " + arguments).split(" +"));
         assertThat(run.err()).startsWith("mure: " + line).hasLineCount(1);
         assertThat(run.exitCode()).isIn(ExitCode.FAILURE, ExitCode.WRONG_USAGE);
-        assertThat(folder.resolve("config")).doesNotExist();
+        assertThat(directory.resolve("config")).doesNotExist();
     }
 
     @Test
     void saysThatAFileIsDamaged() throws IOException {
         create("prod");
-        Files.writeString(folder.resolve("config/contexts/prod.json"), "{\"Name\":");
+        Files.writeString(directory.resolve("config/contexts/prod.json"), "{\"Name\":");
         assertThat(mure("--context", "prod", "service", "ls").err()).startsWith(
                 "mure: context \"prod\" is damaged (it is not the JSON of a context): 'mure context rm prod'");
         assertThat(mure("context", "ls").out()).contains("is damaged");

@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.ExitCodeName;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.CreateFileRequest;
 import dev.mure.v1.CreateFileResponse;
@@ -41,7 +41,7 @@ class FileCommandsTest extends TestWithManager {
     }
 
     private Path file(byte[] bytes) throws IOException {
-        return Files.write(folder.resolve("content"), bytes);
+        return Files.write(directory.resolve("content"), bytes);
     }
 
     @Test
@@ -49,7 +49,7 @@ class FileCommandsTest extends TestWithManager {
         manager.answer("CreateFile", CreateFileResponse.newBuilder().setId("f1").build());
 
         assertThat(mure("secret", "create", "-l", "team=a", "-l", "old", "db", file(NO_TEXT).toString()))
-                .isEqualTo(new Run(ExitCode.OK, "f1\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "f1\n", ""));
 
         CreateFileRequest sent = CreateFileRequest.parseFrom(manager.bodies("CreateFile").getFirst());
         assertThat(sent.getData().toByteArray()).isEqualTo(NO_TEXT);
@@ -70,7 +70,7 @@ class FileCommandsTest extends TestWithManager {
         "secret update db /dev/null   | FAILURE     | /dev/null is empty: a secret has 1 to 512000 bytes",
         "secret create --driver x db x | WRONG_USAGE | --driver"})
     void refusesBeforeAnythingIsSent(String line, @ConvertWith(ExitCodeName.class) ExitCode exitCode, String message) {
-        Run run = mure(line.split(" "));
+        CliRun run = mure(line.split(" "));
 
         assertThat(run.exitCode()).isEqualTo(exitCode);
         assertThat(run.err()).contains(message).hasLineCount(1);
@@ -83,9 +83,9 @@ class FileCommandsTest extends TestWithManager {
     void warnsOfANewlineAfterAOneLineSecret(String command, String content, boolean warned) throws IOException {
         manager.answer("CreateFile", CreateFileResponse.getDefaultInstance())
                 .answer("UpdateFile", UpdateFileResponse.getDefaultInstance());
-        Path file = Files.writeString(folder.resolve("content"), content.translateEscapes());
+        Path file = Files.writeString(directory.resolve("content"), content.translateEscapes());
 
-        Run run = mure((command + " db " + file).split(" "));
+        CliRun run = mure((command + " db " + file).split(" "));
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.err()).isEqualTo(warned
@@ -101,7 +101,7 @@ class FileCommandsTest extends TestWithManager {
                 .addServices(UpdatedService.newBuilder().setId("s2").setName("web").setRevision(3)).build());
 
         assertThat(mure("config", "update", "--detach", "site", file(NO_TEXT).toString()))
-                .isEqualTo(new Run(ExitCode.OK, "f2\napi\nweb\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "f2\napi\nweb\n", ""));
 
         UpdateFileRequest sent = UpdateFileRequest.parseFrom(manager.bodies("UpdateFile").getFirst());
         assertThat(sent.getFile()).isEqualTo("site");
@@ -112,7 +112,7 @@ class FileCommandsTest extends TestWithManager {
     void labelsChangeWithOrWithoutContent() throws IOException {
         manager.answer("UpdateFile", UpdateFileResponse.newBuilder().setId("f1").build());
         assertThat(mure("secret", "update", "--label-add", "team=a", "--label-rm", "old", "db"))
-                .isEqualTo(new Run(ExitCode.OK, "f1\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "f1\n", ""));
         assertThat(mure("secret", "update", "--label-add", "team=a", "db", file(NO_TEXT).toString()).out())
                 .isEqualTo("f1\n");
 
@@ -127,7 +127,7 @@ class FileCommandsTest extends TestWithManager {
     }
 
     private static FileView.Builder view(String id, String name) {
-        long now = Samples.NOW.getEpochSecond();
+        long now = SampleViews.NOW.getEpochSecond();
         return FileView.newBuilder().setId(id).setName(name).setVersion(9)
                 .setCreatedAt(Timestamp.newBuilder().setSeconds(now - 7200))
                 .setUpdatedAt(Timestamp.newBuilder().setSeconds(now - 60));
@@ -181,7 +181,7 @@ class FileCommandsTest extends TestWithManager {
         manager.refuse("RemoveFile", 400, "failed_precondition", "secret 'a' is in use by the following service: web")
                 .answer("RemoveFile", RemoveFileResponse.getDefaultInstance());
 
-        assertThat(mure("secret", "rm", "a", "b")).isEqualTo(new Run(ExitCode.FAILURE, "b\n",
+        assertThat(mure("secret", "rm", "a", "b")).isEqualTo(new CliRun(ExitCode.FAILURE, "b\n",
                 "mure: secret 'a' is in use by the following service: web\n"));
     }
 }

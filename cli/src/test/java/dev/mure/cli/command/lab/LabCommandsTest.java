@@ -6,7 +6,7 @@ import dev.mure.cli.command.lab.LabScript.Action;
 import dev.mure.cli.command.lab.LabScript.Step;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,7 @@ class LabCommandsTest {
     private final String name = UUID.randomUUID().toString();
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', value = {
@@ -40,7 +40,7 @@ class LabCommandsTest {
         "heal m1|'heal' takes no arguments"
     })
     void tellsWrongUsageInOneLine(String arguments, String message) {
-        Run run = lab(arguments);
+        CliRun run = lab(arguments);
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: " + message).hasLineCount(1);
@@ -48,9 +48,9 @@ class LabCommandsTest {
 
     @Test
     void withoutALabOnlyToStopSucceeds() {
-        assertThat(lab("clock m1 -1h")).isEqualTo(new Run(ExitCode.UNREACHABLE, "",
+        assertThat(lab("clock m1 -1h")).isEqualTo(new CliRun(ExitCode.UNREACHABLE, "",
                 "mure: you have no lab '" + name + "': start it with 'mure lab start --name " + name + "'\n"));
-        assertThat(lab("--json stop")).isEqualTo(new Run(ExitCode.OK, "{\"stopped\":false}\n", ""));
+        assertThat(lab("--json stop")).isEqualTo(new CliRun(ExitCode.OK, "{\"stopped\":false}\n", ""));
     }
 
     @ParameterizedTest
@@ -70,7 +70,7 @@ class LabCommandsTest {
         "load 65536|expected 'load PORT'"
     })
     void aScriptIsReadWholeBeforeItsFirstStep(String line, String message) throws IOException {
-        Path script = Files.writeString(folder.resolve("script"), "# first\n5s kill leader\n" + line);
+        Path script = Files.writeString(directory.resolve("script"), "# first\n5s kill leader\n" + line);
 
         assertThat(lab("run " + script).err()).startsWith("mure: " + script + ", line 3: " + message);
     }
@@ -78,7 +78,7 @@ class LabCommandsTest {
     @Test
     void aScriptMayComeFromAnyEditor() throws IOException {
         Path script =
-                Files.writeString(folder.resolve("script"), "1m30s kill m1\r\n\r\nmure service ls --format 'a b'\r\n",
+                Files.writeString(directory.resolve("script"), "1m30s kill m1\r\n\r\nmure service ls --format 'a b'\r\n",
                         StandardCharsets.UTF_16);
 
         assertThat(LabScript.read(script.toString(), InputStream.nullInputStream()).steps())
@@ -109,14 +109,14 @@ class LabCommandsTest {
 
     @Test
     void theDemoPrintsAScriptThatALabTakes() {
-        Run demo = Run.of(Map.of(), new FakeTime(), "demo", "--script");
+        CliRun demo = CliRun.of(Map.of(), new FakeTime(), "demo", "--script");
 
         assertThat(demo.out()).doesNotContain("@");
         assertThat(LabScript.parse("demo", demo.out()).steps()).extracting(Step::action)
                 .contains(new Action.Inflict(List.of("kill", "leader")));
     }
 
-    private Run lab(String arguments) {
-        return Run.of(Map.of("MURE_LAB", name), new FakeTime(), ("lab " + arguments).split(" "));
+    private CliRun lab(String arguments) {
+        return CliRun.of(Map.of("MURE_LAB", name), new FakeTime(), ("lab " + arguments).split(" "));
     }
 }

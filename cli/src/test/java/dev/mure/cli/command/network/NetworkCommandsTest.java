@@ -3,7 +3,7 @@ package dev.mure.cli.command.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
@@ -57,7 +57,7 @@ class NetworkCommandsTest extends TestWithManager {
     @Test
     void listsAsDockerDoes() {
         list();
-        assertThat(mure("network", "ls")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("network", "ls")).isEqualTo(new CliRun(ExitCode.OK, """
                 NETWORK ID     NAME      DRIVER    SCOPE
                 77k9vpbsrgnt   shop2     overlay   swarm
                 tne94swvvgki   shop10    overlay   swarm
@@ -77,7 +77,7 @@ class NetworkCommandsTest extends TestWithManager {
     @Test
     void inspectsAsDockerDoes() {
         manager.answer("ListNetworks", ListNetworksResponse.newBuilder().addNetworks(shop()).build());
-        assertThat(mure("network", "inspect", "shop10")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("network", "inspect", "shop10")).isEqualTo(new CliRun(ExitCode.OK, """
                 [
                     {
                         "Name": "shop10",
@@ -122,11 +122,11 @@ class NetworkCommandsTest extends TestWithManager {
     void saysWhichNetworkIsNotThere() {
         manager.refuse("ListNetworks", 404, "not_found", "network x not found");
         assertThat(mure("network", "inspect", "x"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "[]\n", "mure: no such network: x\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "[]\n", "mure: no such network: x\n"));
         manager.refuse("RemoveNetwork", 404, "not_found", "network x not found");
         assertThat(mure("network", "rm", "x"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: network x not found\n"));
-        assertThat(mure("network", "rm", "-f", "x")).isEqualTo(new Run(ExitCode.OK, "", ""));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: network x not found\n"));
+        assertThat(mure("network", "rm", "-f", "x")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
     }
 
     @Test
@@ -134,12 +134,12 @@ class NetworkCommandsTest extends TestWithManager {
         manager.refuse("RemoveNetwork", 400, "failed_precondition", "web is used by service api");
         manager.answer("RemoveNetwork", RemoveNetworkResponse.getDefaultInstance());
         assertThat(mure("network", "rm", "web", "shop"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "shop\n", "mure: web is used by service api\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "shop\n", "mure: web is used by service api\n"));
     }
 
     private CreateNetworkRequest create(String flags) throws IOException {
         manager.answer("CreateNetwork", CreateNetworkResponse.newBuilder().setId("n1").build());
-        assertThat(mure(("network create " + flags).split(" "))).isEqualTo(new Run(ExitCode.OK, "n1\n", ""));
+        assertThat(mure(("network create " + flags).split(" "))).isEqualTo(new CliRun(ExitCode.OK, "n1\n", ""));
         return CreateNetworkRequest.parseFrom(manager.bodies("CreateNetwork").getLast()).toBuilder().clearRequest()
                 .build();
     }
@@ -161,7 +161,7 @@ class NetworkCommandsTest extends TestWithManager {
         manager.answer("CreateNetwork",
                 CreateNetworkResponse.newBuilder().setId("n1").addWarnings("take care").build());
         assertThat(mure("network", "create", "-o", "x=1", "shop"))
-                .isEqualTo(new Run(ExitCode.OK, "n1\n", "mure: take care\n"));
+                .isEqualTo(new CliRun(ExitCode.OK, "n1\n", "mure: take care\n"));
     }
 
     @Test
@@ -185,7 +185,7 @@ class NetworkCommandsTest extends TestWithManager {
         "--subnet 10.1.0.0/16 | missing argument: NETWORK"})
     void refusesWhatNetworksCantBeInOneLine(String arguments, String why) {
         assertThat(mure(("network create " + arguments).split(" "))).isEqualTo(
-                new Run(ExitCode.WRONG_USAGE, "", "mure: " + why + "; see 'mure network create --help'\n"));
+                new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + why + "; see 'mure network create --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
 }

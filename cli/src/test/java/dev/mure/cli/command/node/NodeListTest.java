@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ListNodesRequest;
@@ -58,7 +58,7 @@ class NodeListTest extends TestWithManager {
 
     @Test
     void printsWhatDockerPrintsAndTheVersionOfTheAgents() {
-        assertThat(mure("node", "ls")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("node", "ls")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   MURE VERSION
                 vyl6v0x5ghxny0ph13pztydz2 *   h1         Ready     Active         Leader           20.10.24+dfsg1   0.2.0
                 p5010kihv0gnmvpfapon8pkvp     h2         Ready     Pause          Reachable        20.10.24+dfsg1  \s
@@ -99,17 +99,17 @@ class NodeListTest extends TestWithManager {
         NodeView.Builder without = node("n2", "h2", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
         without.getNodeBuilder().getDescriptionBuilder().getNetworksBuilder().setTrouble("nft is not installed");
         NodeView.Builder other = node("n1", "h1", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
-        try (FakeManager before = FakeManager.onTcp(); FakeManager after = FakeManager.onTcp()) {
+        try (StubHttpManager before = StubHttpManager.onTcp(); StubHttpManager after = StubHttpManager.onTcp()) {
             before.answer("ListNodes", ListNodesResponse.newBuilder().addNodes(other).addNodes(without).build());
             other.getNodeBuilder().setMeshNumber(7);
             after.answer("ListNodes", ListNodesResponse.newBuilder().addNodes(other).addNodes(without).build());
 
-            assertThat(Run.of(before, "node", "ls").out()).doesNotContain("ERROR");
-            assertThat(Run.of(after, "node", "ls", "--format", "{{.Hostname}} {{.Error}}").out())
+            assertThat(CliRun.of(before, "node", "ls").out()).doesNotContain("ERROR");
+            assertThat(CliRun.of(after, "node", "ls", "--format", "{{.Hostname}} {{.Error}}").out())
                     .isEqualTo("h1 \nh2 \"no networks: nft is not installed\"\n");
-            assertThat(Run.of(after, "node", "inspect", "--pretty", "n1").out())
+            assertThat(CliRun.of(after, "node", "inspect", "--pretty", "n1").out())
                     .contains("\nNetworks:\t\tas number 7\n");
-            assertThat(Run.of(after, "node", "inspect", "n1", "--format", "{{json .Networks}}").out())
+            assertThat(CliRun.of(after, "node", "inspect", "n1", "--format", "{{json .Networks}}").out())
                     .isEqualTo("{\"MeshNumber\":7}\n");
         }
     }
@@ -120,11 +120,11 @@ class NodeListTest extends TestWithManager {
         node.getNodeBuilder().setMeshNumber(7).getDescriptionBuilder().getNetworksBuilder()
                 .addRanges(MachineRange.newBuilder().setSubnet("192.168.1.0/24").setInterface("eth0"))
                 .addRanges(MachineRange.newBuilder().setSubnet("10.64.0.0/20").setInterface("vpn0").setInFront(true));
-        try (FakeManager manager = FakeManager.onTcp()) {
+        try (StubHttpManager manager = StubHttpManager.onTcp()) {
             manager.answer("ListNodes", ListNodesResponse.newBuilder().addNodes(node).build());
-            assertThat(Run.of(manager, "node", "ls").out())
+            assertThat(CliRun.of(manager, "node", "ls").out())
                     .contains("\"10.64.0.0/20 (vpn0) takes what is meant for other nodes\"");
-            assertThat(Run.of(manager, "node", "inspect", "--pretty", "n1").out()).contains(
+            assertThat(CliRun.of(manager, "node", "inspect", "--pretty", "n1").out()).contains(
                     "\nNetworks:\t\tas number 7, but 10.64.0.0/20 (vpn0) takes what is meant for other nodes\n");
         }
     }

@@ -3,7 +3,7 @@ package dev.mure.cli.command.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.RemoveNodeRequest;
 import dev.mure.v1.RemoveNodeResponse;
@@ -18,7 +18,7 @@ class NodeRemoveTest extends TestWithManager {
         manager.answer("RemoveNode", RemoveNodeResponse.newBuilder().setId("id1").build())
                 .refuse("RemoveNode", 400, "failed_precondition", "node id2 is not down and can't be removed")
                 .refuse("RemoveNode", 404, "not_found", "node n3 not found");
-        assertThat(mure("node", "rm", "--force", "n1", "n2", "n3")).isEqualTo(new Run(ExitCode.FAILURE, "n1\n", """
+        assertThat(mure("node", "rm", "--force", "n1", "n2", "n3")).isEqualTo(new CliRun(ExitCode.FAILURE, "n1\n", """
                 mure: node id2 is not down and can't be removed
                 mure: no such node: n3
                 """));
@@ -35,7 +35,7 @@ class NodeRemoveTest extends TestWithManager {
                 .addVolumes(VolumeGone.newBuilder().setName("old"))
                 .build();
         manager.answer("RemoveNode", gone).answer("RemoveNode", gone);
-        assertThat(mure("node", "rm", "n1")).isEqualTo(new Run(ExitCode.OK, "n1\n", """
+        assertThat(mure("node", "rm", "n1")).isEqualTo(new CliRun(ExitCode.OK, "n1\n", """
                 mure: volume dbdata went with n1, with the data of db.1; 'mure volume release dbdata' lets it start empty elsewhere
                 mure: volume old went with n1
                 """));

@@ -3,7 +3,7 @@ package dev.mure.cli.command.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ListNodesResponse;
@@ -46,7 +46,7 @@ class NodeRolesTest extends TestWithManager {
         manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
 
         assertThat(mure("node", "promote", "host-n1"))
-                .isEqualTo(new Run(ExitCode.OK, "Node host-n1 promoted to a manager in the swarm.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Node host-n1 promoted to a manager in the swarm.\n", ""));
         assertThat(UpdateNodeRequest.parseFrom(manager.bodies("UpdateNode").getFirst()).getRole())
                 .isEqualTo(CertificateRole.CERTIFICATE_ROLE_MANAGER);
     }
@@ -56,7 +56,7 @@ class NodeRolesTest extends TestWithManager {
         nodes(worker("n1"), manager("n2"));
         manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
 
-        assertThat(mure("node", "promote", "n1")).isEqualTo(new Run(ExitCode.OK,
+        assertThat(mure("node", "promote", "n1")).isEqualTo(new CliRun(ExitCode.OK,
                 "Node n1 promoted to a manager in the swarm.\n", "mure: no manager has joined from n1 yet: if none runs"
                         + " there, start one on its data folder with 'mure manager --join 10.0.0.1:7370'\n"));
     }
@@ -67,7 +67,7 @@ class NodeRolesTest extends TestWithManager {
         manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
 
         assertThat(mure("node", "demote", "n1"))
-                .isEqualTo(new Run(ExitCode.OK, "Manager n1 demoted in the swarm.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Manager n1 demoted in the swarm.\n", ""));
         assertThat(UpdateNodeRequest.parseFrom(manager.bodies("UpdateNode").getFirst()).getRole())
                 .isEqualTo(CertificateRole.CERTIFICATE_ROLE_WORKER);
     }
@@ -76,9 +76,9 @@ class NodeRolesTest extends TestWithManager {
     void leavesAloneWhatIsSoAlready() {
         nodes(worker("n1"), manager("n2"));
 
-        assertThat(mure("node", "demote", "n1")).isEqualTo(new Run(ExitCode.OK, "Node n1 is already a worker.\n", ""));
+        assertThat(mure("node", "demote", "n1")).isEqualTo(new CliRun(ExitCode.OK, "Node n1 is already a worker.\n", ""));
         assertThat(mure("node", "promote", "n2"))
-                .isEqualTo(new Run(ExitCode.OK, "Node n2 is already a manager.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Node n2 is already a manager.\n", ""));
         assertThat(manager.bodies("UpdateNode")).isEmpty();
     }
 
@@ -88,7 +88,7 @@ class NodeRolesTest extends TestWithManager {
         manager.refuse("UpdateNode", 400, "failed_precondition", "this would result in a loss of quorum");
         manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n2").build());
 
-        assertThat(mure("node", "demote", "n1", "n2")).isEqualTo(new Run(ExitCode.FAILURE,
+        assertThat(mure("node", "demote", "n1", "n2")).isEqualTo(new CliRun(ExitCode.FAILURE,
                 "Manager n2 demoted in the swarm.\n", "mure: this would result in a loss of quorum\n"));
     }
 }

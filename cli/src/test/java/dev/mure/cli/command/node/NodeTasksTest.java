@@ -3,8 +3,8 @@ package dev.mure.cli.command.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.ListTasksRequest;
@@ -25,9 +25,9 @@ class NodeTasksTest extends TestWithManager {
                 .addNodes(NodeView.newBuilder().setNode(Node.newBuilder().setId("id2").setName("h2")).setSelf(true))
                 .build())
                 .answer("ListTasks", ListTasksResponse.newBuilder()
-                        .addTasks(Samples.task("8yq7klgoqff1a", 5, 2, TaskState.TASK_STATE_RUNNING,
+                        .addTasks(SampleViews.task("8yq7klgoqff1a", 5, 2, TaskState.TASK_STATE_RUNNING,
                                 TaskState.TASK_STATE_RUNNING, 35, ""))
-                        .addTasks(Samples.task("vivcprdyquvva", 5, 1, TaskState.TASK_STATE_SHUTDOWN,
+                        .addTasks(SampleViews.task("vivcprdyquvva", 5, 1, TaskState.TASK_STATE_SHUTDOWN,
                                 TaskState.TASK_STATE_FAILED, 40, "task: non-zero exit (1)"))
                         .build());
     }
@@ -38,7 +38,7 @@ class NodeTasksTest extends TestWithManager {
 
     @Test
     void printsWhatDockerPrints() throws IOException {
-        assertThat(mure("node", "ps", "h1")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("node", "ps", "h1")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID             NAME          IMAGE         NODE      DESIRED STATE   CURRENT STATE            ERROR                       PORTS
                 8yq7klgoqff1   redis.5       redis:3.0.7   h5        Running         Running 35 seconds ago                              \s
                 vivcprdyquvv    \\_ redis.5   redis:3.0.6   h5        Shutdown        Failed 40 seconds ago    "task: non-zero exit (1)"  \s
@@ -58,6 +58,6 @@ class NodeTasksTest extends TestWithManager {
     @Test
     void printsWhatItFindsAndNamesWhatItDoesNot() {
         assertThat(mure("node", "ps", "-q", "h9", "h1"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "8yq7klgoqff1\nvivcprdyquvv\n", "mure: no such node: h9\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "8yq7klgoqff1\nvivcprdyquvv\n", "mure: no such node: h9\n"));
     }
 }

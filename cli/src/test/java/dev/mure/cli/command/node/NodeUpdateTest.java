@@ -3,8 +3,8 @@ package dev.mure.cli.command.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.Label;
 import dev.mure.v1.ListNodesResponse;
@@ -30,7 +30,7 @@ class NodeUpdateTest extends TestWithManager {
         manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("x").build());
 
         assertThat(mure("node", "update", "--availability", "drain", "--label-add", "zone=a", "--label-add", "ssd",
-                "--label-rm", "old", "h4")).isEqualTo(new Run(ExitCode.OK, "h4\n",
+                "--label-rm", "old", "h4")).isEqualTo(new CliRun(ExitCode.OK, "h4\n",
                         "mure: --label-rm old removes nothing: there is only zone\n"));
 
         assertThat(UpdateNodeRequest.parseFrom(manager.bodies("UpdateNode").getFirst())).isEqualTo(
@@ -48,7 +48,7 @@ class NodeUpdateTest extends TestWithManager {
     })
     void tellsWrongUsageInOneLineAndSendsNothing(String arguments, String message) {
         assertThat(mure(("node update " + arguments).split(" ")))
-                .isEqualTo(new Run(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure node update --help'\n"));
+                .isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure node update --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
 
@@ -57,14 +57,14 @@ class NodeUpdateTest extends TestWithManager {
         manager.refuse("UpdateNode", 404, "not_found", "node h9 not found");
 
         assertThat(mure("node", "update", "--availability", "active", "h9"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: node h9 not found\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: node h9 not found\n"));
     }
 
     private static Node.Builder node(String id, String name) {
         return Node.newBuilder().setId(id).setName(name).setState(NodeState.NODE_STATE_READY).setSpecVersion(1121)
                 .setAvailability(Node.Availability.ACTIVE)
-                .setMeta(Meta.newBuilder().setCreatedAt(Samples.at("2026-11-23T02:07:10.532614829Z"))
-                        .setUpdatedAt(Samples.at("2026-11-23T02:42:34.631461189Z")))
+                .setMeta(Meta.newBuilder().setCreatedAt(SampleViews.at("2026-11-23T02:07:10.532614829Z"))
+                        .setUpdatedAt(SampleViews.at("2026-11-23T02:42:34.631461189Z")))
                 .setDescription(NodeDescription.newBuilder().setHostname(name).setOs("linux").setArchitecture("x86_64")
                         .setNanoCpus(2_000_000_000).setMemoryBytes(25276502016L).setRuntime("docker")
                         .setEngineVersion("20.10.24+dfsg1").setImageCleanupPercent(name.equals("h1") ? 80 : 0));
@@ -88,7 +88,7 @@ class NodeUpdateTest extends TestWithManager {
     void printsANodeForPeopleAsDockerDoes() {
         answerNodes();
 
-        assertThat(mure("node", "inspect", "--pretty", "self", "pc")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("node", "inspect", "--pretty", "self", "pc")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID:\t\t\tvyl6v0x5ghxny0ph13pztydz2
                 Name:\t\t\th1
                 Hostname:              \th1
@@ -183,7 +183,7 @@ class NodeUpdateTest extends TestWithManager {
     void printsWhatItFindsAndNamesWhatItDoesNot() {
         answerNodes();
 
-        assertThat(mure("node", "inspect", "--format", "{{.ID}}", "nosuch", "h5", "p", "h1")).isEqualTo(new Run(
+        assertThat(mure("node", "inspect", "--format", "{{.ID}}", "nosuch", "h5", "p", "h1")).isEqualTo(new CliRun(
                 ExitCode.FAILURE, "vyl6v0x5ghxny0ph13pztydz2\n", """
                         mure: no such node: nosuch
                         mure: h5 is ambiguous (2 nodes): use an id

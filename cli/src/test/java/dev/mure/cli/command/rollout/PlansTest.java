@@ -3,8 +3,8 @@ package dev.mure.cli.command.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.Node;
 import dev.mure.v1.PlanNodeUpdateRequest;
@@ -29,7 +29,7 @@ class PlansTest extends TestWithManager {
         manager.answer("PlanRollout", PlanUpdateResponse.newBuilder().setEffect(Effect.NEW_REVISION).setRevision(3)
                 .addBlockers("web.1: no suitable node").build());
 
-        assertThat(mure((command + " --plan web").split(" "))).isEqualTo(new Run(ExitCode.FAILURE,
+        assertThat(mure((command + " --plan web").split(" "))).isEqualTo(new CliRun(ExitCode.FAILURE,
                 "web would go back to revision 3.\n\nBlockers:\n  web.1: no suitable node\n", ""));
 
         PlanRolloutRequest request = PlanRolloutRequest.parseFrom(manager.bodies("PlanRollout").getFirst());
@@ -42,12 +42,12 @@ class PlansTest extends TestWithManager {
     @Test
     void saysWhatAStepLeaves() {
         PlanUpdateResponse.Builder plan = PlanUpdateResponse.newBuilder().setEffect(Effect.RESUMED).setRevision(2)
-                .setSlotsStaying(2).setEstimate(Samples.seconds(7));
+                .setSlotsStaying(2).setEstimate(SampleViews.seconds(7));
         plan.addWavesBuilder().setPause("step").addSlotsBuilder().setSlot(2).setFromNodeName("h1").setToNodeName("h1")
                 .setOrder(UpdateConfig.Order.STOP_FIRST);
         manager.answer("PlanRollout", plan.build());
 
-        assertThat(mure("rollout", "step", "--plan", "web")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("rollout", "step", "--plan", "web")).isEqualTo(new CliRun(ExitCode.OK, """
                 web would go on to revision 2.
 
                 Waves:
@@ -63,13 +63,13 @@ class PlansTest extends TestWithManager {
 
     @Test
     void saysWhereTheTasksOfADrainedNodeWouldGo() throws IOException {
-        PlanNodeUpdateResponse.Builder plan = PlanNodeUpdateResponse.newBuilder().setEstimate(Samples.seconds(4));
+        PlanNodeUpdateResponse.Builder plan = PlanNodeUpdateResponse.newBuilder().setEstimate(SampleViews.seconds(4));
         plan.addTasksBuilder().setName("db.1").setFate(Fate.STRANDED).setReason("its data (data) is on h1");
         plan.addTasksBuilder().setName("web.2").setFate(Fate.MOVES).setToNodeName("h2");
         manager.answer("PlanNodeUpdate", plan.build());
 
         assertThat(mure("node", "update", "--availability", "drain", "--plan", "h1"))
-                .isEqualTo(new Run(ExitCode.FAILURE, """
+                .isEqualTo(new CliRun(ExitCode.FAILURE, """
                         2 tasks would have to leave h1.
 
                         TASK      WOULD

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.AbortRollout;
 import dev.mure.v1.ContainerSpec;
@@ -47,7 +47,7 @@ class RolloutTest extends TestWithManager {
 
     private ControlRolloutRequest steer(String done, String... arguments) throws InvalidProtocolBufferException {
         manager.answer("ControlRollout", ControlRolloutResponse.newBuilder().setServiceId("x").setRevision(3).build());
-        assertThat(mure(arguments)).isEqualTo(new Run(ExitCode.OK, done + "\n", ""));
+        assertThat(mure(arguments)).isEqualTo(new CliRun(ExitCode.OK, done + "\n", ""));
         return ControlRolloutRequest.parseFrom(manager.bodies("ControlRollout").getLast());
     }
 
@@ -82,10 +82,10 @@ class RolloutTest extends TestWithManager {
                 "--failure-action", "rollback", "--min-healthy", "2s", "--start-deadline", "3s", "--progress-deadline",
                 "4s", "redis"))
                 .isEqualTo(request()
-                        .setSet(SetRollout.newBuilder().setDelay(Samples.seconds(0)).setMonitor(Samples.seconds(1))
+                        .setSet(SetRollout.newBuilder().setDelay(SampleViews.seconds(0)).setMonitor(SampleViews.seconds(1))
                                 .setMaxFailureRatio(0).setFailureAction(UpdateConfig.FailureAction.ROLLBACK)
-                                .setMinHealthy(Samples.seconds(2)).setStartDeadline(Samples.seconds(3))
-                                .setProgressDeadline(Samples.seconds(4)))
+                                .setMinHealthy(SampleViews.seconds(2)).setStartDeadline(SampleViews.seconds(3))
+                                .setProgressDeadline(SampleViews.seconds(4)))
                         .build());
     }
 
@@ -105,7 +105,7 @@ class RolloutTest extends TestWithManager {
     void tellsWrongUsageInOneLineAndSendsNothing(String arguments, String message) {
         String[] words = ("rollout " + arguments).split(" ");
 
-        assertThat(mure(words)).isEqualTo(new Run(ExitCode.WRONG_USAGE, "",
+        assertThat(mure(words)).isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "",
                 "mure: " + message + "; see 'mure rollout " + words[1] + " --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
@@ -115,11 +115,11 @@ class RolloutTest extends TestWithManager {
         manager.refuse("ControlRollout", 400, "failed_precondition", "the rollout of redis is completed");
 
         assertThat(mure("rollout", "pause", "redis"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: the rollout of redis is completed\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: the rollout of redis is completed\n"));
     }
 
     private static RolloutView view(String service, RolloutState state, String message) {
-        Rollout rollout = Samples.rollout(state, message);
+        Rollout rollout = SampleViews.rollout(state, message);
         return RolloutView.newBuilder().setServiceName(service).setRollout(rollout).setSlots(10).setDone(4).setInWork(2)
                 .setFailed(1).build();
     }
@@ -129,10 +129,10 @@ class RolloutTest extends TestWithManager {
         manager.answer("ListRollouts", ListRolloutsResponse.newBuilder()
                 .addRollouts(view("web10", RolloutState.ROLLOUT_STATE_PAUSED, "why"))
                 .addRollouts(view("web2", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
-                        .setEstimate(Samples.seconds(80)))
+                        .setEstimate(SampleViews.seconds(80)))
                 .build());
 
-        assertThat(mure("rollout", "ls")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("rollout", "ls")).isEqualTo(new CliRun(ExitCode.OK, """
                 SERVICE   STATE      FROM      TO        DONE      IN WORK   FAILED    STARTED         ESTIMATE
                 web2      updating   1         2         4/10      2         1         2 seconds ago   1m20s
                 web10     paused     1         2         4/10      2         1         2 seconds ago  \s
@@ -156,21 +156,21 @@ class RolloutTest extends TestWithManager {
                         ListRevisionsResponse.newBuilder().addRevisions(revision(2, "redis:3.0.7@sha256:a"))
                                 .addRevisions(revision(1, "redis:3.0.6")).build())
                 .answer("ListTasks", ListTasksResponse.newBuilder()
-                        .addTasks(Samples.task("a", 3, 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_STARTING,
+                        .addTasks(SampleViews.task("a", 3, 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_STARTING,
                                 1, ""))
-                        .addTasks(Samples.running(3, 1)).build());
+                        .addTasks(SampleViews.running(3, 1)).build());
     }
 
     @Test
     void showsHowARolloutGoes() {
         RolloutView.Builder view = view("redis", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
-                .setEstimate(Samples.seconds(41))
+                .setEstimate(SampleViews.seconds(41))
                 .addWaitingFor("redis.4 waits for a node: no suitable node (1 node down)");
         view.getRolloutBuilder()
                 .setPolicy(UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setPercent(20))
-                        .setDelay(Samples.seconds(10)).setMonitor(Samples.seconds(5)).setMaxFailureRatio(0.25f)
+                        .setDelay(SampleViews.seconds(10)).setMonitor(SampleViews.seconds(5)).setMaxFailureRatio(0.25f)
                         .setFailureAction(UpdateConfig.FailureAction.ROLLBACK).setOrder(UpdateConfig.Order.AUTO)
-                        .setStartDeadline(Samples.seconds(300)).setCanary(Share.newBuilder().setCount(1))
+                        .setStartDeadline(SampleViews.seconds(300)).setCanary(Share.newBuilder().setCount(1))
                         .addPauseAfter(Share.newBuilder().setPercent(45)).addPauseAfter(Share.newBuilder().setCount(8)))
                 .setReleasedSlots(4)
                 .addSlots(SlotProgress.newBuilder().setSlot(1).setStartedClockMillis(1).setSettledClockMillis(2)
@@ -184,7 +184,7 @@ class RolloutTest extends TestWithManager {
                         .setRetryClockMillis(103_000));
         answerStatus(view.build());
 
-        assertThat(mure("rollout", "status", "redis")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("rollout", "status", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 Service:       redis
                 State:         updating
                 Message:       update in progress
@@ -209,7 +209,7 @@ class RolloutTest extends TestWithManager {
     void showsWhyARolloutStopped() {
         RolloutView.Builder view = view("redis", RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
                 .toBuilder();
-        view.getRolloutBuilder().setFromRevision(9).setCompletedAt(Samples.secondsAgo(1))
+        view.getRolloutBuilder().setFromRevision(9).setCompletedAt(SampleViews.secondsAgo(1))
                 .setFailure(RolloutFailure.newBuilder().setTaskId("7ial7zep5we7g3rz413u7rmdt").setSlot(3)
                         .setNodeName("h3").setExitCode(1).setError("task: non-zero exit (1)")
                         .setKind(FailureKind.FAILURE_KIND_APPLICATION).addLastOutput("bad port"));
@@ -242,18 +242,18 @@ class RolloutTest extends TestWithManager {
         manager.refuse("ListRollouts", 404, "not_found", "service redis has no rollout");
 
         assertThat(mure("rollout", "status", "redis"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: service redis has no rollout\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service redis has no rollout\n"));
         assertThat(mure("rollout", "watch", "redis").exitCode()).isEqualTo(ExitCode.FAILURE);
     }
 
     @Test
     void watchesARolloutToItsEnd() throws InvalidProtocolBufferException {
         answerStatus(view("redis", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress"));
-        manager.answer("WatchService", FakeManager.openStream(
+        manager.answer("WatchService", StubHttpManager.openStream(
                 List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, 2),
                         progress(RolloutState.ROLLOUT_STATE_COMPLETED, 3))));
 
-        assertThat(mure("rollout", "watch", "redis")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("rollout", "watch", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 redis: revision 1 -> 2
                 overall progress: 2 out of 3 tasks
                 1/3: \s
@@ -264,16 +264,16 @@ class RolloutTest extends TestWithManager {
                 """, ""));
         byte[] body = manager.bodies("WatchService").getFirst();
         assertThat(WatchServiceRequest.parser().parseFrom(body, 5, body.length - 5)).isEqualTo(
-                WatchServiceRequest.newBuilder().setService(Samples.REDIS_ID).setMinIndex(50).build());
+                WatchServiceRequest.newBuilder().setService(SampleViews.REDIS_ID).setMinIndex(50).build());
     }
 
     private static ServiceProgress progress(RolloutState state, int updated) {
         ServiceView service =
-                Samples.redis().toBuilder().setRevision(2).setRollout(Samples.rollout(state, "x")).build();
+                SampleViews.redis().toBuilder().setRevision(2).setRollout(SampleViews.rollout(state, "x")).build();
         ServiceProgress.Builder progress = ServiceProgress.newBuilder().setService(service).setIndex(50 + updated);
         for (int slot = 1; slot <= 3; slot++) {
             progress.addTasks(
-                    Samples.running(slot, slot <= updated ? 2 : 1).toBuilder().setUpToDate(slot <= updated));
+                    SampleViews.running(slot, slot <= updated ? 2 : 1).toBuilder().setUpToDate(slot <= updated));
         }
         return progress.build();
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.features.FeatureLevel;
 import dev.mure.v1.CreateServiceRequest;
@@ -39,11 +39,11 @@ class EngineFlagsTest extends TestWithManager {
     }
 
     private TaskSpec created(String flags) throws Exception {
-        manager.answer("CreateService", CreateServiceResponse.newBuilder().setId(Samples.REDIS_ID).build());
+        manager.answer("CreateService", CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
         List<String> words = new ArrayList<>(List.of("service", "create", "-d", "--name", "n"));
         words.addAll(List.of(flags.split(" ")));
         words.add("img:1");
-        assertThat(mure(words.toArray(String[]::new))).isEqualTo(new Run(ExitCode.OK, Samples.REDIS_ID + "\n", ""));
+        assertThat(mure(words.toArray(String[]::new))).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
         return CreateServiceRequest.parseFrom(manager.bodies("CreateService").getLast()).getSpec().getTask();
     }
 
@@ -56,7 +56,7 @@ class EngineFlagsTest extends TestWithManager {
         List<String> words = new ArrayList<>(List.of("service", "update", "-d"));
         words.addAll(List.of(flags.split(" ")));
         words.add("n");
-        assertThat(mure(words.toArray(String[]::new))).isEqualTo(new Run(ExitCode.OK, "n\n", ""));
+        assertThat(mure(words.toArray(String[]::new))).isEqualTo(new CliRun(ExitCode.OK, "n\n", ""));
         return UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getSpec().getTask();
     }
 
@@ -119,7 +119,7 @@ class EngineFlagsTest extends TestWithManager {
             --oom-score-adj=low          | invalid value "low" for --oom-score-adj: expected a number
             """)
     void refuses(String flag, String why) {
-        Run run = mure("service", "create", "-d", flag, "img:1");
+        CliRun run = mure("service", "create", "-d", flag, "img:1");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: " + why);
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
@@ -42,7 +42,7 @@ class RegistryAuthTest extends TestWithManager {
     void answer() throws IOException {
         leaderOf(4);
         manager.answer("CreateService",
-                CreateServiceResponse.newBuilder().setId(Samples.REDIS_ID).addWarnings("take care").build());
+                CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).addWarnings("take care").build());
         config("{\"auths\": {\"127.0.0.1:5000\": {\"auth\": \"bWU6cGFzcw==\"}}}");
     }
 
@@ -53,18 +53,18 @@ class RegistryAuthTest extends TestWithManager {
     }
 
     private void config(String text) throws IOException {
-        Files.writeString(folder.resolve("config.json"), text);
+        Files.writeString(directory.resolve("config.json"), text);
     }
 
-    private Run mureWithLogins(String... arguments) {
-        return Run.of(Map.of("MURE_HOST", manager.address(), "DOCKER_CONFIG", folder.toString()), new FakeTime(),
+    private CliRun mureWithLogins(String... arguments) {
+        return CliRun.of(Map.of("MURE_HOST", manager.address(), "DOCKER_CONFIG", directory.toString()), new FakeTime(),
                 arguments);
     }
 
     @Test
     void createSendsTheUsersLogin() throws IOException {
-        Run run = mureWithLogins("service", "create", "-d", "--with-registry-auth", IMAGE);
-        assertThat(run).isEqualTo(new Run(ExitCode.OK, Samples.REDIS_ID + "\n", "mure: take care\n"));
+        CliRun run = mureWithLogins("service", "create", "-d", "--with-registry-auth", IMAGE);
+        assertThat(run).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", "mure: take care\n"));
         assertThat(CreateServiceRequest.parseFrom(manager.bodies("CreateService").getLast()).getRegistryLogin())
                 .isEqualTo(LOGIN);
     }
@@ -79,13 +79,13 @@ class RegistryAuthTest extends TestWithManager {
     /** The flag alone is a change: it renews the login. */
     @Test
     void updateSendsTheLoginForTheImageThatIsThere() throws IOException {
-        var service = Samples.redis().toBuilder();
+        var service = SampleViews.redis().toBuilder();
         service.getSpecBuilder().getTaskBuilder().getContainerBuilder().setImage(IMAGE);
         manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).build());
-        manager.answer("UpdateService", UpdateServiceResponse.newBuilder().setId(Samples.REDIS_ID)
+        manager.answer("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID)
                 .setEffect(UpdateServiceResponse.Effect.UNCHANGED).build());
         assertThat(mureWithLogins("service", "update", "-d", "--with-registry-auth", "redis"))
-                .isEqualTo(new Run(ExitCode.OK, "redis\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "redis\n", ""));
         assertThat(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getRegistryLogin())
                 .isEqualTo(LOGIN);
     }
@@ -94,14 +94,14 @@ class RegistryAuthTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource({"FAILURE, IMAGE, false", "FAILURE, APPLICATION, true", "REQUEST, IMAGE, true", "CANARY, NONE, true"})
     void aNewLoginEndsOnlyAPauseThatIsForWantOfOne(String cause, String failure, boolean kept) throws IOException {
-        var service = Samples.redis().toBuilder()
-                .setRevision(2).setRollout(Samples.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused").toBuilder()
+        var service = SampleViews.redis().toBuilder()
+                .setRevision(2).setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused").toBuilder()
                         .setPauseCause(PauseCause.valueOf("PAUSE_CAUSE_" + cause))
                         .setFailure(
                                 RolloutFailure.newBuilder().setKind(FailureKind.valueOf("FAILURE_KIND_" + failure))));
         service.getSpecBuilder().getTaskBuilder().getContainerBuilder().setImage(IMAGE);
         manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).build());
-        manager.answer("UpdateService", UpdateServiceResponse.newBuilder().setId(Samples.REDIS_ID)
+        manager.answer("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID)
                 .setEffect(UpdateServiceResponse.Effect.RESUMED).build());
         mureWithLogins("service", "update", "-d", "--with-registry-auth", "redis");
         assertThat(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getKeepPaused())
@@ -116,7 +116,7 @@ class RegistryAuthTest extends TestWithManager {
             """)
     void saysInOneLineWhatIsMissing(String config, String expected) throws IOException {
         config(config);
-        Run run = mureWithLogins("service", "create", "-d", "--with-registry-auth", IMAGE);
+        CliRun run = mureWithLogins("service", "create", "-d", "--with-registry-auth", IMAGE);
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).startsWith("mure: ").contains(expected).hasLineCount(1);
         assertThat(manager.bodies("CreateService")).isEmpty();
@@ -127,7 +127,7 @@ class RegistryAuthTest extends TestWithManager {
         List<String> command = List.of("service", "create", "-d", "--with-registry-auth", IMAGE);
         leaderOf(3);
         mureWithLogins(command.toArray(String[]::new));
-        Run run = mureWithLogins(command.toArray(String[]::new));
+        CliRun run = mureWithLogins(command.toArray(String[]::new));
         assertThat(run.err()).isEqualTo("mure: registry_login: needs a newer version on m1\n");
         assertThat(manager.bodies("CreateService")).hasSize(1);
     }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.testing.FakeManager;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.features.FeatureLevel;
 import dev.mure.v1.ContainerSpec;
@@ -48,7 +48,7 @@ class ServiceCreateTest extends TestWithManager {
 
     @BeforeEach
     void answer() {
-        manager.answer("CreateService", CreateServiceResponse.newBuilder().setId(Samples.REDIS_ID).setIndex(7).build());
+        manager.answer("CreateService", CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setIndex(7).build());
     }
 
     private ServiceSpec sent() throws IOException {
@@ -60,7 +60,7 @@ class ServiceCreateTest extends TestWithManager {
         System.arraycopy(new String[]{"service", "create", "-d", "--name", "n"}, 0, arguments, 0, 5);
         System.arraycopy(flags, 0, arguments, 5, flags.length);
         arguments[arguments.length - 1] = "img:1";
-        assertThat(mure(arguments)).isEqualTo(new Run(ExitCode.OK, Samples.REDIS_ID + "\n", ""));
+        assertThat(mure(arguments)).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
         return sent();
     }
 
@@ -81,13 +81,13 @@ class ServiceCreateTest extends TestWithManager {
 
     @Test
     void doesTheTutorialsFirstStep() throws IOException {
-        Run run = mure("service", "create", "--detach", "--replicas", "3", "--name", "redis", "--update-delay", "10s",
+        CliRun run = mure("service", "create", "--detach", "--replicas", "3", "--name", "redis", "--update-delay", "10s",
                 "redis:3.0.6");
 
-        assertThat(run).isEqualTo(new Run(ExitCode.OK, Samples.REDIS_ID + "\n", ""));
+        assertThat(run).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
         assertThat(sent()).isEqualTo(
                 ServiceSpec.newBuilder().setName("redis").setReplicated(ReplicatedMode.newBuilder().setReplicas(3))
-                        .setUpdate(UpdateConfig.newBuilder().setDelay(Samples.seconds(10)))
+                        .setUpdate(UpdateConfig.newBuilder().setDelay(SampleViews.seconds(10)))
                         .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage("redis:3.0.6")))
                         .build());
     }
@@ -118,9 +118,9 @@ class ServiceCreateTest extends TestWithManager {
         assertThat(create("--update-delay", "1m30s", "--update-parallelism", "0", "--update-failure-action", "continue",
                 "--update-monitor",
                 "7s", "--update-max-failure-ratio", "0.25"))
-                .isEqualTo(plain().setUpdate(UpdateConfig.newBuilder().setDelay(Samples.seconds(90))
+                .isEqualTo(plain().setUpdate(UpdateConfig.newBuilder().setDelay(SampleViews.seconds(90))
                         .setParallelism(Share.newBuilder().setCount(0))
-                        .setFailureAction(UpdateConfig.FailureAction.CONTINUE).setMonitor(Samples.seconds(7))
+                        .setFailureAction(UpdateConfig.FailureAction.CONTINUE).setMonitor(SampleViews.seconds(7))
                         .setMaxFailureRatio(0.25f)).build());
         assertThat(create("--update-failure-action=pause").getUpdate().getFailureAction())
                 .isEqualTo(UpdateConfig.FailureAction.PAUSE);
@@ -130,7 +130,7 @@ class ServiceCreateTest extends TestWithManager {
     void mapsTheRestartPolicy() throws IOException {
         ServiceSpec.Builder expected = plain();
         expected.getTaskBuilder().setRestart(RestartPolicy.newBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE)
-                .setDelay(Samples.seconds(1)).setMaxAttempts(3).setWindow(Samples.seconds(60)));
+                .setDelay(SampleViews.seconds(1)).setMaxAttempts(3).setWindow(SampleViews.seconds(60)));
 
         assertThat(create("--restart-condition", "on-failure", "--restart-delay", "1s", "--restart-max-attempts", "3",
                 "--restart-window",
@@ -148,7 +148,7 @@ class ServiceCreateTest extends TestWithManager {
                 .addManagers(ManagerStatus.newBuilder().setNodeName("m2"));
         manager.answer("GetSwarmStatus", status.build());
         assertThat(mure("service", "create", "--detach", "--read-only", "img:1"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: read_only: needs a newer version on m1\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: read_only: needs a newer version on m1\n"));
         assertThat(manager.bodies("CreateService")).isEmpty();
 
         status.getManagersBuilder(0).setFeatureLevel(2);
@@ -165,7 +165,7 @@ class ServiceCreateTest extends TestWithManager {
         ServiceSpec.Builder expected = plain();
         container(expected).setDir("/w").setUser("me:us").setHostname("h").addCommand("/bin/sh").addCommand("-c")
                 .setStopSignal("SIGINT")
-                .setStopGracePeriod(Samples.seconds(30));
+                .setStopGracePeriod(SampleViews.seconds(30));
 
         assertThat(create("-w", "/w", "-u", "me:us", "--hostname", "h", "--entrypoint", "/bin/sh -c", "--stop-signal",
                 "SIGINT",
@@ -187,12 +187,12 @@ class ServiceCreateTest extends TestWithManager {
 
     @Test
     void takesVariablesFromFlagsFilesAndItsOwnEnvironment() throws IOException {
-        Files.writeString(folder.resolve("env"), "# comment\n\n  A=file\nB=file \nHOME_OF\nUNSET\n");
+        Files.writeString(directory.resolve("env"), "# comment\n\n  A=file\nB=file \nHOME_OF\nUNSET\n");
 
-        Run.of(Map.of("MURE_HOST", manager.address(), "HOME_OF", "me", "MINE", "here"), new FakeTime(), "service",
+        CliRun.of(Map.of("MURE_HOST", manager.address(), "HOME_OF", "me", "MINE", "here"), new FakeTime(), "service",
                 "create", "-d", "--name",
                 "n", "-e", "A=flag", "--env", "MINE", "--env", "UNSET", "--env", "E=", "--env-file",
-                folder.resolve("env").toString(), "img:1");
+                directory.resolve("env").toString(), "img:1");
 
         assertThat(sent().getTask().getContainer().getEnvList()).containsExactly("A=flag", "B=file ", "HOME_OF=me",
                 "MINE=here", "E=");
@@ -201,7 +201,7 @@ class ServiceCreateTest extends TestWithManager {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
     void readsVariablesFromAFileAsEditorsSaveIt(String charset) throws IOException {
-        Path file = Files.write(folder.resolve("env"),
+        Path file = Files.write(directory.resolve("env"),
                 "\uFEFFA=1\r\nB=\"gr\u00F6\u00DFer\"\r\nC='tis\r\nD=don't".getBytes(Charset.forName(charset)));
 
         mure("service", "create", "-d", "--name", "n", "--env-file", file.toString(), "img:1");
@@ -219,11 +219,11 @@ class ServiceCreateTest extends TestWithManager {
         "# A\\nexport A=1|2|KEY=VALUE without the word export",
         "A B=1|1|KEY=VALUE or KEY"})
     void namesTheLineOfAFileThatIsNoVariable(String text, int line, String expected) throws IOException {
-        Path file = Files.writeString(folder.resolve("env"), text.replace("\\n", "\n"));
+        Path file = Files.writeString(directory.resolve("env"), text.replace("\\n", "\n"));
 
-        Run run = mure("service", "create", "--env-file", file.toString(), "img:1");
+        CliRun run = mure("service", "create", "--env-file", file.toString(), "img:1");
 
-        assertThat(run).isEqualTo(new Run(ExitCode.WRONG_USAGE, "", "mure: invalid line " + line + " in " + file
+        assertThat(run).isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "", "mure: invalid line " + line + " in " + file
                 + " of --env-file: expected " + expected + "; see 'mure service create --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
@@ -231,7 +231,7 @@ class ServiceCreateTest extends TestWithManager {
     @Test
     void namesTheLineOfAFileThatIsNotUtf8() throws IOException {
         Path file =
-                Files.write(folder.resolve("env"), "A=1\nB=gr\u00F6\u00DFer\n".getBytes(StandardCharsets.ISO_8859_1));
+                Files.write(directory.resolve("env"), "A=1\nB=gr\u00F6\u00DFer\n".getBytes(StandardCharsets.ISO_8859_1));
 
         assertThat(mure("service", "create", "--env-file", file.toString(), "img:1").err())
                 .isEqualTo("mure: cannot read the file in --env-file: " + file
@@ -248,11 +248,11 @@ class ServiceCreateTest extends TestWithManager {
 
     @Test
     void makesUpAnotherNameWhenOneIsTaken() throws IOException {
-        try (FakeManager busy = FakeManager.onTcp()) {
+        try (StubHttpManager busy = StubHttpManager.onTcp()) {
             busy.refuse("CreateService", 409, "already_exists", "taken").answer("CreateService",
                     CreateServiceResponse.newBuilder().setId("id").build());
 
-            assertThat(Run.of(busy, "service", "create", "-d", "img:1").out()).isEqualTo("id\n");
+            assertThat(CliRun.of(busy, "service", "create", "-d", "img:1").out()).isEqualTo("id\n");
 
             List<byte[]> bodies = busy.bodies("CreateService");
             CreateServiceRequest first = CreateServiceRequest.parseFrom(bodies.getFirst());
@@ -313,52 +313,52 @@ class ServiceCreateTest extends TestWithManager {
         "--name x|missing argument: IMAGE"
     })
     void tellsWrongUsageInOneLineAndSendsNothing(String arguments, String message) {
-        Run run = mure(("service create " + arguments).split(" "));
+        CliRun run = mure(("service create " + arguments).split(" "));
 
         assertThat(run).isEqualTo(
-                new Run(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure service create --help'\n"));
+                new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure service create --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
 
     @Test
     void passesTheRefusalOfAManagerOn() throws IOException {
-        try (FakeManager refusing = FakeManager.onTcp()) {
+        try (StubHttpManager refusing = StubHttpManager.onTcp()) {
             refusing.refuse("CreateService", 400, "invalid_argument", "invalid image \\\"a b\\\"")
                     .refuse("CreateService", 400, "invalid_argument", "invalid name")
                     .refuse("CreateService", 409, "already_exists", "service redis already exists");
 
-            assertThat(Run.of(refusing, "service", "create", "a b"))
-                    .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: invalid image \"a b\"\n"));
-            assertThat(Run.of(refusing, "service", "create", "--name", "-", "img").err())
+            assertThat(CliRun.of(refusing, "service", "create", "a b"))
+                    .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: invalid image \"a b\"\n"));
+            assertThat(CliRun.of(refusing, "service", "create", "--name", "-", "img").err())
                     .isEqualTo("mure: invalid name\n");
-            assertThat(Run.of(refusing, "service", "create", "--name", "redis", "img").err())
+            assertThat(CliRun.of(refusing, "service", "create", "--name", "redis", "img").err())
                     .isEqualTo("mure: service redis already exists\n");
         }
     }
 
     @Test
     void followsTheServiceUntilItIsStable() throws IOException {
-        ServiceView.Builder service = Samples.redis().toBuilder();
+        ServiceView.Builder service = SampleViews.redis().toBuilder();
         service.getSpecBuilder().getUpdateBuilder().setMonitor(com.google.protobuf.Duration.newBuilder().setNanos(1));
         ServiceProgress begun = ServiceProgress.newBuilder().setService(service).setIndex(7).build();
-        ServiceProgress running = begun.toBuilder().addTasks(Samples.running(1, 1)).addTasks(Samples.running(2, 1))
-                .addTasks(Samples.running(3, 1)).build();
-        manager.answer("WatchService", FakeManager.openStream(List.of(begun, running)));
+        ServiceProgress running = begun.toBuilder().addTasks(SampleViews.running(1, 1)).addTasks(SampleViews.running(2, 1))
+                .addTasks(SampleViews.running(3, 1)).build();
+        manager.answer("WatchService", StubHttpManager.openStream(List.of(begun, running)));
 
-        Run run = Run.of(Map.of("MURE_HOST", manager.address()), TimeSource.SYSTEM, "service", "create", "--name",
+        CliRun run = CliRun.of(Map.of("MURE_HOST", manager.address()), TimeSource.SYSTEM, "service", "create", "--name",
                 "redis", "redis:3.0.6");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.out())
-                .startsWith(Samples.REDIS_ID + "\noverall progress: 0 out of 3 tasks\n1/3:  \n2/3:  \n3/3:  \n"
+                .startsWith(SampleViews.REDIS_ID + "\noverall progress: 0 out of 3 tasks\n1/3:  \n2/3:  \n3/3:  \n"
                         + "overall progress: 3 out of 3 tasks\n")
-                .endsWith("verify: Service " + Samples.REDIS_ID + " converged\n");
+                .endsWith("verify: Service " + SampleViews.REDIS_ID + " converged\n");
         assertThat(WatchServiceRequest.parser().parseFrom(manager.bodies("WatchService").getFirst(), 5,
                 manager.bodies("WatchService").getFirst().length - 5))
-                .isEqualTo(WatchServiceRequest.newBuilder().setService(Samples.REDIS_ID).setMinIndex(7).build());
-        assertThat(Run.of(Map.of("MURE_HOST", manager.address()), TimeSource.SYSTEM, "service", "create", "--quiet",
+                .isEqualTo(WatchServiceRequest.newBuilder().setService(SampleViews.REDIS_ID).setMinIndex(7).build());
+        assertThat(CliRun.of(Map.of("MURE_HOST", manager.address()), TimeSource.SYSTEM, "service", "create", "--quiet",
                 "--name", "redis",
-                "redis:3.0.6")).isEqualTo(new Run(ExitCode.OK, Samples.REDIS_ID + "\n", ""));
+                "redis:3.0.6")).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
     }
 
     @Test
@@ -371,9 +371,9 @@ class ServiceCreateTest extends TestWithManager {
                 .isEqualTo(plain().setMaxUnavailable(Share.newBuilder().setCount(1))
                         .setUpdate(UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setPercent(25))
                                 .setFailureAction(UpdateConfig.FailureAction.ROLLBACK).setOrder(UpdateConfig.Order.AUTO)
-                                .setMinHealthy(Samples.seconds(10)).setStartDeadline(Samples.seconds(120))
-                                .setProgressDeadline(Samples.seconds(1200))
-                                .setCanary(Share.newBuilder().setPercent(10)).setCanaryWait(Samples.seconds(60))
+                                .setMinHealthy(SampleViews.seconds(10)).setStartDeadline(SampleViews.seconds(120))
+                                .setProgressDeadline(SampleViews.seconds(1200))
+                                .setCanary(Share.newBuilder().setPercent(10)).setCanaryWait(SampleViews.seconds(60))
                                 .addPauseAfter(Share.newBuilder().setCount(1))
                                 .addPauseAfter(Share.newBuilder().setPercent(25)))
                         .build());
@@ -386,10 +386,10 @@ class ServiceCreateTest extends TestWithManager {
                 "start-first", "--rollback-min-healthy", "3s", "--rollback-start-deadline", "4s",
                 "--rollback-progress-deadline", "5s"))
                 .isEqualTo(plain().setRollback(UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setCount(0))
-                        .setDelay(Samples.seconds(1)).setMonitor(Samples.seconds(2))
+                        .setDelay(SampleViews.seconds(1)).setMonitor(SampleViews.seconds(2))
                         .setFailureAction(UpdateConfig.FailureAction.CONTINUE).setMaxFailureRatio(0.5f)
-                        .setOrder(UpdateConfig.Order.START_FIRST).setMinHealthy(Samples.seconds(3))
-                        .setStartDeadline(Samples.seconds(4)).setProgressDeadline(Samples.seconds(5))).build());
+                        .setOrder(UpdateConfig.Order.START_FIRST).setMinHealthy(SampleViews.seconds(3))
+                        .setStartDeadline(SampleViews.seconds(4)).setProgressDeadline(SampleViews.seconds(5))).build());
     }
 
     @Test
@@ -405,9 +405,9 @@ class ServiceCreateTest extends TestWithManager {
                 .addPorts(port.setProtocol(PortConfig.Protocol.TCP).setTargetPort(80).setPublishedPort(8080).build())
                 .addPorts(port.setProtocol(PortConfig.Protocol.UDP).setTargetPort(53).setPublishedPort(0).build());
         container(expected).setHealth(HealthConfig.newBuilder().addTest("CMD-SHELL").addTest("curl -f localhost")
-                .setInterval(Samples.seconds(5)).setTimeout(Samples.seconds(2)).setRetries(4)
-                .setStartPeriod(Samples.seconds(10)).setStartInterval(Samples.seconds(1)));
-        expected.getTaskBuilder().getRestartBuilder().setMaxDelay(Samples.seconds(60));
+                .setInterval(SampleViews.seconds(5)).setTimeout(SampleViews.seconds(2)).setRetries(4)
+                .setStartPeriod(SampleViews.seconds(10)).setStartInterval(SampleViews.seconds(1)));
+        expected.getTaskBuilder().getRestartBuilder().setMaxDelay(SampleViews.seconds(60));
 
         assertThat(create("--mode", "global", "--constraint", "node.role != manager", "--constraint",
                 "node.labels.zone==a", "--limit-cpu", "0.5", "--limit-memory", "512M", "--reserve-cpu", ".1",
@@ -455,17 +455,17 @@ class ServiceCreateTest extends TestWithManager {
 
     @Test
     void givesUpWhenNoMoreTasksRun() throws IOException {
-        ServiceProgress begun = ServiceProgress.newBuilder().setService(Samples.redis()).setIndex(7)
-                .addTasks(Samples.running(1, 1)).build();
+        ServiceProgress begun = ServiceProgress.newBuilder().setService(SampleViews.redis()).setIndex(7)
+                .addTasks(SampleViews.running(1, 1)).build();
         ServiceProgress quick = begun.toBuilder().setService(begun.getService().toBuilder()
                 .setSpec(begun.getService().getSpec().toBuilder().setUpdate(UpdateConfig.newBuilder()
                         .setProgressDeadline(com.google.protobuf.Duration.newBuilder().setNanos(1)))))
                 .build();
-        try (FakeManager slow = FakeManager.onTcp()) {
+        try (StubHttpManager slow = StubHttpManager.onTcp()) {
             slow.answer("CreateService", CreateServiceResponse.newBuilder().setId("id").build())
-                    .answer("WatchService", FakeManager.openStream(List.of(quick)));
+                    .answer("WatchService", StubHttpManager.openStream(List.of(quick)));
 
-            Run run = Run.of(Map.of("MURE_HOST", slow.address()), TimeSource.SYSTEM, "service", "create", "img");
+            CliRun run = CliRun.of(Map.of("MURE_HOST", slow.address()), TimeSource.SYSTEM, "service", "create", "img");
 
             assertThat(run.exitCode()).isEqualTo(ExitCode.TIMED_OUT);
             assertThat(run.err()).isEqualTo(

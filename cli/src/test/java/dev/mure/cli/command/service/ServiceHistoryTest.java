@@ -3,9 +3,9 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ListRevisionsRequest;
@@ -30,7 +30,7 @@ class ServiceHistoryTest extends TestWithManager {
     private static RevisionView.Builder revision(long number, String image, boolean stable) {
         return RevisionView.newBuilder().setRevision(Revision.newBuilder().setNumber(number).setStable(stable)
                 .setImageDigest("sha256:" + number)
-                .setMeta(Meta.newBuilder().setCreatedAt(Samples.secondsAgo(100 - (int) number)))
+                .setMeta(Meta.newBuilder().setCreatedAt(SampleViews.secondsAgo(100 - (int) number)))
                 .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage(image))));
     }
 
@@ -45,7 +45,7 @@ class ServiceHistoryTest extends TestWithManager {
     void listsTheRevisions() throws IOException {
         answer();
 
-        assertThat(mure("service", "history", "redis")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("service", "history", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 REVISION   CREATED              IMAGE         STATE                     TASKS
                 3          about a minute ago   redis:3.0.8   current                   1
                 2          about a minute ago   redis:3.0.7   stable, rollback target   2
@@ -63,23 +63,23 @@ class ServiceHistoryTest extends TestWithManager {
         manager.refuse("ListRevisions", 404, "not_found", "service nosuch not found");
 
         assertThat(mure("service", "history", "nosuch"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: service nosuch not found\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service nosuch not found\n"));
     }
 
     private static ServiceProgress back(RolloutState state, String message, int done, PauseCause cause) {
-        ServiceView.Builder service = Samples.redis().toBuilder().setRollout(Samples.rollout(state, message).toBuilder()
+        ServiceView.Builder service = SampleViews.redis().toBuilder().setRollout(SampleViews.rollout(state, message).toBuilder()
                 .setFromRevision(2).setToRevision(1).setPauseCause(cause));
         ServiceProgress.Builder progress = ServiceProgress.newBuilder().setService(service).setIndex(100 + done);
         for (int slot = 1; slot <= 3; slot++) {
-            progress.addTasks(Samples.running(slot, slot <= done ? 1 : 2).toBuilder().setUpToDate(slot <= done));
+            progress.addTasks(SampleViews.running(slot, slot <= done ? 1 : 2).toBuilder().setUpToDate(slot <= done));
         }
         return progress.build();
     }
 
-    private Run rollBack(ServiceProgress... progress) {
+    private CliRun rollBack(ServiceProgress... progress) {
         manager.answer("RollbackService",
-                RollbackServiceResponse.newBuilder().setId(Samples.REDIS_ID).setRevision(1).setIndex(5).build())
-                .answer("WatchService", FakeManager.openStream(List.of(progress)));
+                RollbackServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(1).setIndex(5).build())
+                .answer("WatchService", StubHttpManager.openStream(List.of(progress)));
         return mure("service", "rollback", "--to", "1", "redis");
     }
 
@@ -90,7 +90,7 @@ class ServiceHistoryTest extends TestWithManager {
                         PauseCause.PAUSE_CAUSE_UNSPECIFIED),
                 back(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", 3,
                         PauseCause.PAUSE_CAUSE_UNSPECIFIED)))
-                .isEqualTo(new Run(ExitCode.OK, """
+                .isEqualTo(new CliRun(ExitCode.OK, """
                         redis
                         rollback: manually requested rollback
                         overall progress: rolling back update: 0 out of 3 tasks
@@ -108,7 +108,7 @@ class ServiceHistoryTest extends TestWithManager {
 
     @Test
     void failsWhenARollbackFails() {
-        Run run = rollBack(back(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED, "rollback paused due to x", 1,
+        CliRun run = rollBack(back(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED, "rollback paused due to x", 1,
                 PauseCause.PAUSE_CAUSE_FAILURE));
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.ROLLBACK_FAILED);
@@ -127,7 +127,7 @@ class ServiceHistoryTest extends TestWithManager {
                 RollbackServiceResponse.newBuilder().setRevision(1).setUnchanged(true).build());
 
         assertThat(mure("service", "rollback", "redis"))
-                .isEqualTo(new Run(ExitCode.OK, "redis\nrevision 1 runs already, nothing was changed\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "redis\nrevision 1 runs already, nothing was changed\n", ""));
     }
 
     @Test
@@ -135,7 +135,7 @@ class ServiceHistoryTest extends TestWithManager {
         manager.refuse("RollbackService", 400, "failed_precondition", "service redis has no other stable revision");
 
         assertThat(mure("service", "rollback", "redis"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: service redis has no other stable revision\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service redis has no other stable revision\n"));
         assertThat(mure("service", "rollback", "--to", "0", "redis").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     }
 }

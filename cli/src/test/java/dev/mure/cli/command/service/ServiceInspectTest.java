@@ -3,8 +3,8 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.GetServiceRequest;
@@ -34,32 +34,32 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     private static ServiceView paused() {
-        return Samples.redis().toBuilder().setRevision(2).setRollout(Samples.rollout(RolloutState.ROLLOUT_STATE_PAUSED,
+        return SampleViews.redis().toBuilder().setRevision(2).setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED,
                 "update paused due to failure or early termination of task 7ial7zep5we7g3rz413u7rmdt")).build();
     }
 
     /** With everything that makes a line of its own. */
     private static ServiceView full() {
-        ServiceView.Builder service = Samples.redis().toBuilder();
+        ServiceView.Builder service = SampleViews.redis().toBuilder();
         service.getSpecBuilder().addLabels(Label.newBuilder().setKey("l").setValue("v"))
                 .addLabels(Label.newBuilder().setKey("m"));
-        service.getSpecBuilder().getUpdateBuilder().setDelay(Samples.seconds(0)).setMaxFailureRatio(0.1f);
+        service.getSpecBuilder().getUpdateBuilder().setDelay(SampleViews.seconds(0)).setMaxFailureRatio(0.1f);
         service.getSpecBuilder().getTaskBuilder().setForceUpdate(2).getRestartBuilder().setMaxAttempts(3)
-                .setWindow(Samples.seconds(60));
+                .setWindow(SampleViews.seconds(60));
         service.getSpecBuilder().getTaskBuilder().getContainerBuilder().addCommand("/bin/sh").addArgs("top")
                 .addEnv("X=1").addEnv("Y=<2>")
                 .setDir("/w").setUser("1000").setHostname("h").setStopSignal("SIGINT")
                 .addLabels(Label.newBuilder().setKey("c").setValue("d"));
-        service.setRollout(Samples.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed").toBuilder()
-                .setStartedAt(Samples.secondsAgo(90)).setCompletedAt(Samples.secondsAgo(2)));
+        service.setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed").toBuilder()
+                .setStartedAt(SampleViews.secondsAgo(90)).setCompletedAt(SampleViews.secondsAgo(2)));
         return service.build();
     }
 
     @Test
     void printsForPeopleWhatDockerPrints() {
-        answer(Samples.redis());
+        answer(SampleViews.redis());
 
-        assertThat(mure("service", "inspect", "--pretty", "redis")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("service", "inspect", "--pretty", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
 
                 ID:\t\t9mil5ulekirtd17q4sfn2puzz
                 Name:\t\tredis
@@ -150,9 +150,9 @@ class ServiceInspectTest extends TestWithManager {
 
     @Test
     void printsDockersJson() {
-        answer(Samples.redis());
+        answer(SampleViews.redis());
 
-        assertThat(mure("service", "inspect", "redis")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("service", "inspect", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 [
                     {
                         "ID": "9mil5ulekirtd17q4sfn2puzz",
@@ -238,16 +238,16 @@ class ServiceInspectTest extends TestWithManager {
 
     @Test
     void knowsEachFieldInTemplatesAndNoOther() {
-        answer(Samples.redis());
+        answer(SampleViews.redis());
 
         assertThat(mure("service", "inspect", "redis", "--format",
                 "{{.Spec.UpdateConfig.Delay}} {{.Spec.RollbackConfig.Delay}}"
                         + " {{.Spec.TaskTemplate.ContainerSpec.StopGracePeriod}} {{.UpdateStatus.State}}"
                         + "{{with .Spec.TaskTemplate.ContainerSpec.Healthcheck}}checked{{end}}"))
                 .isEqualTo(
-                        new Run(ExitCode.OK, "2s 0s 10s <no value>\n", ""));
+                        new CliRun(ExitCode.OK, "2s 0s 10s <no value>\n", ""));
         assertThat(mure("service", "inspect", "redis", "--format", "{{.UpdateStatus.Stat}}")).isEqualTo(
-                new Run(ExitCode.WRONG_USAGE, "",
+                new CliRun(ExitCode.WRONG_USAGE, "",
                         "mure: invalid template in --format: no field .Stat (there are: .State,"
                                 + " .StartedAt, .CompletedAt, .Message); see 'mure service inspect --help'\n"));
     }
@@ -274,9 +274,9 @@ class ServiceInspectTest extends TestWithManager {
         manager.refuse("GetService", 404, "not_found", "x");
 
         assertThat(mure("service", "inspect", "nosuch"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "[]\n", "mure: no such service: nosuch\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "[]\n", "mure: no such service: nosuch\n"));
         assertThat(mure("service", "inspect", "--pretty", "nosuch")).isEqualTo(
-                new Run(ExitCode.FAILURE, "", "mure: no such service: nosuch\n"));
+                new CliRun(ExitCode.FAILURE, "", "mure: no such service: nosuch\n"));
         assertThat(mure("service", "inspect", "--pretty", "--format", "json", "x").exitCode())
                 .isEqualTo(ExitCode.WRONG_USAGE);
     }
@@ -294,7 +294,7 @@ class ServiceInspectTest extends TestWithManager {
     @Test
     void showsThatTheShutdownDelayIsTurnedOff() {
         ServiceView.Builder service = global().toBuilder();
-        service.getSpecBuilder().getEndpointBuilder().setShutdownDelay(Samples.seconds(0));
+        service.getSpecBuilder().getEndpointBuilder().setShutdownDelay(SampleViews.seconds(0));
         answer(service.build());
         assertThat(mure("service", "inspect", "--pretty", "g").out()).contains("\nShutdown Delay:\t0s\n");
     }
@@ -302,7 +302,7 @@ class ServiceInspectTest extends TestWithManager {
     @Test
     void showsADrainPeriod() {
         ServiceView.Builder service = global().toBuilder();
-        service.getSpecBuilder().getEndpointBuilder().setDrainPeriod(Samples.seconds(90));
+        service.getSpecBuilder().getEndpointBuilder().setDrainPeriod(SampleViews.seconds(90));
         answer(service.build());
 
         assertThat(mure("service", "inspect", "--format", "{{.Spec.EndpointSpec.DrainPeriod}}", "g").out())
@@ -333,7 +333,7 @@ class ServiceInspectTest extends TestWithManager {
 
     /** The service {@code g} of Docker's transcript. */
     private static ServiceView global() {
-        ServiceView.Builder service = Samples.redis().toBuilder().setId("d5w1ibekh6e23g4tsr5mf3t53");
+        ServiceView.Builder service = SampleViews.redis().toBuilder().setId("d5w1ibekh6e23g4tsr5mf3t53");
         service.getSpecBuilder().setName("g").setGlobal(GlobalMode.getDefaultInstance())
                 .addLabels(Label.newBuilder().setKey("l").setValue("v"));
         service.getSpecBuilder().getUpdateBuilder().clearDelay();
@@ -422,9 +422,9 @@ class ServiceInspectTest extends TestWithManager {
         ServiceView.Builder service = paused().toBuilder();
         service.getSpecBuilder().setMaxUnavailable(Share.newBuilder().setPercent(25)).getUpdateBuilder()
                 .setParallelism(Share.newBuilder().setPercent(20)).setOrder(UpdateConfig.Order.AUTO)
-                .setFailureAction(UpdateConfig.FailureAction.ROLLBACK).setMinHealthy(Samples.seconds(10))
-                .setStartDeadline(Samples.seconds(300)).setProgressDeadline(Samples.seconds(1200))
-                .setCanary(Share.newBuilder().setCount(1)).setCanaryWait(Samples.seconds(60))
+                .setFailureAction(UpdateConfig.FailureAction.ROLLBACK).setMinHealthy(SampleViews.seconds(10))
+                .setStartDeadline(SampleViews.seconds(300)).setProgressDeadline(SampleViews.seconds(1200))
+                .setCanary(Share.newBuilder().setCount(1)).setCanaryWait(SampleViews.seconds(60))
                 .addPauseAfter(Share.newBuilder().setCount(3)).addPauseAfter(Share.newBuilder().setPercent(50));
         service.getRolloutBuilder().setPauseCause(PauseCause.PAUSE_CAUSE_FAILURE).setFailure(
                 RolloutFailure.newBuilder().setTaskId("7ial").setSlot(3).setNodeId("n3").setNodeName("h3")
@@ -467,8 +467,8 @@ class ServiceInspectTest extends TestWithManager {
     @CsvSource({"ROLLOUT_STATE_ROLLBACK_STARTED,rollback_started", "ROLLOUT_STATE_ROLLBACK_PAUSED,rollback_paused",
         "ROLLOUT_STATE_ROLLBACK_COMPLETED,rollback_completed"})
     void showsTheStatesOfARollback(RolloutState state, String word) {
-        answer(Samples.redis().toBuilder().setRollout(Samples.rollout(state, "why").toBuilder()
-                .setCompletedAt(Samples.secondsAgo(1))).build());
+        answer(SampleViews.redis().toBuilder().setRollout(SampleViews.rollout(state, "why").toBuilder()
+                .setCompletedAt(SampleViews.secondsAgo(1))).build());
 
         assertThat(mure("service", "inspect", "--pretty", "redis").out())
                 .contains("\n State:\t\t" + word + "\n Started:\t2 seconds ago\n Message:\twhy\n");
@@ -476,14 +476,14 @@ class ServiceInspectTest extends TestWithManager {
 
     @Test
     void showsAnOlderRevision() throws IOException {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(Samples.redis()).build())
+        manager.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
                 .refuse("GetService", 404, "not_found", "revision 9 of service redis not found");
 
         assertThat(mure("service", "inspect", "--revision", "4", "redis").exitCode()).isEqualTo(ExitCode.OK);
         assertThat(GetServiceRequest.parseFrom(manager.bodies("GetService").getFirst()))
                 .isEqualTo(GetServiceRequest.newBuilder().setService("redis").setRevision(4).build());
         assertThat(mure("service", "inspect", "--revision", "9", "redis"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "[]\n", "mure: revision 9 of service redis not found\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "[]\n", "mure: revision 9 of service redis not found\n"));
         assertThat(mure("service", "inspect", "--revision", "x", "redis").err()).isEqualTo(
                 "mure: invalid value \"x\" for --revision: expected a whole number, 1 or more; see 'mure service inspect --help'\n");
     }

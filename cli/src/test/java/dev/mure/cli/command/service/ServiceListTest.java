@@ -3,9 +3,9 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.GlobalMode;
@@ -22,20 +22,20 @@ import org.junit.jupiter.api.Test;
 class ServiceListTest extends TestWithManager {
 
     private static ServiceView named(String name, String image) {
-        ServiceView.Builder service = Samples.redis().toBuilder().setRunningTasks(1);
+        ServiceView.Builder service = SampleViews.redis().toBuilder().setRunningTasks(1);
         service.getSpecBuilder().setName(name).getTaskBuilder().getContainerBuilder().setImage(image);
         return service.build();
     }
 
     @BeforeEach
     void answer() {
-        manager.answer("ListServices", ListServicesResponse.newBuilder().addServices(Samples.redis())
+        manager.answer("ListServices", ListServicesResponse.newBuilder().addServices(SampleViews.redis())
                 .addServices(named("web10", "nginx:1.25@sha256:abc")).addServices(named("web2", "nginx:1.25")).build());
     }
 
     @Test
     void printsWhatDockerPrints() {
-        assertThat(mure("service", "ls")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("service", "ls")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID             NAME      MODE         REPLICAS   IMAGE         PORTS
                 9mil5ulekirt   redis     replicated   3/3        redis:3.0.6  \s
                 9mil5ulekirt   web2      replicated   1/3        nginx:1.25   \s
@@ -46,7 +46,7 @@ class ServiceListTest extends TestWithManager {
 
     @Test
     void saysWhyTasksDoNotRun() {
-        manager.answer("ListServices", ListServicesResponse.newBuilder().addServices(Samples.redis())
+        manager.answer("ListServices", ListServicesResponse.newBuilder().addServices(SampleViews.redis())
                 .addServices(named("web", "web:9").toBuilder().setTrouble("web.2: no such image: web:9")).build());
         assertThat(mure("service", "ls").out()).as("the answer that all tests get first").doesNotContain("ERROR");
         assertThat(mure("service", "ls").out()).isEqualTo("""
@@ -83,7 +83,7 @@ class ServiceListTest extends TestWithManager {
 
     @Test
     void leavesOutOtherModes() {
-        assertThat(mure("service", "ls", "-q", "-f", "mode=global")).isEqualTo(new Run(ExitCode.OK, "", ""));
+        assertThat(mure("service", "ls", "-q", "-f", "mode=global")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
     }
 
     @Test
@@ -102,7 +102,7 @@ class ServiceListTest extends TestWithManager {
 
     @Test
     void showsGlobalServices() throws IOException {
-        ServiceView.Builder global = Samples.redis().toBuilder().setRunningTasks(4).setDesiredTasks(5);
+        ServiceView.Builder global = SampleViews.redis().toBuilder().setRunningTasks(4).setDesiredTasks(5);
         global.getSpecBuilder().setName("g").setGlobal(GlobalMode.getDefaultInstance()).getTaskBuilder()
                 .addPorts(PortConfig.newBuilder().setTargetPort(80).setPublishedPort(8080)
                         .setMode(PortConfig.PublishMode.HOST));
@@ -114,11 +114,11 @@ class ServiceListTest extends TestWithManager {
                 .addPorts(port.setTargetPort(70).setPublishedPort(9000))
                 .addPorts(port.setTargetPort(71).setPublishedPort(9001))
                 .addPorts(port.setTargetPort(5432).setPublishedPort(5432).setOnlyAt("127.0.0.1"));
-        try (FakeManager other = FakeManager.onTcp()) {
+        try (StubHttpManager other = StubHttpManager.onTcp()) {
             other.answer("ListServices",
-                    ListServicesResponse.newBuilder().addServices(Samples.redis()).addServices(global).build());
+                    ListServicesResponse.newBuilder().addServices(SampleViews.redis()).addServices(global).build());
 
-            assertThat(Run.of(other, "service", "ls", "-f", "mode=global").out()).isEqualTo("""
+            assertThat(CliRun.of(other, "service", "ls", "-f", "mode=global").out()).isEqualTo("""
                     ID             NAME      MODE      REPLICAS   IMAGE         PORTS
                     9mil5ulekirt   g         global    4/5        redis:3.0.6   127.0.0.1:5432->5432/tcp, *:8000->80/tcp, *:8001-8002->90/tcp, *:9000-9001->70-71/tcp
                     """);
@@ -128,24 +128,24 @@ class ServiceListTest extends TestWithManager {
     @Test
     void showsHowFarJobsAreAndTheMostOnANode() throws IOException {
         ServiceView.Builder job =
-                Samples.redis().toBuilder().setRunningTasks(1).setDesiredTasks(2).setCompletedTasks(3);
+                SampleViews.redis().toBuilder().setRunningTasks(1).setDesiredTasks(2).setCompletedTasks(3);
         job.getSpecBuilder().setName("j")
                 .setReplicatedJob(ReplicatedJobMode.newBuilder().setMaxConcurrent(2).setTotalCompletions(5));
         ServiceView.Builder each = job.clone();
         each.getSpecBuilder().setName("k").setGlobalJob(GlobalJobMode.getDefaultInstance());
-        ServiceView.Builder spread = Samples.redis().toBuilder();
+        ServiceView.Builder spread = SampleViews.redis().toBuilder();
         spread.getSpecBuilder().getTaskBuilder().getPlacementBuilder().setMaxReplicas(1);
-        try (FakeManager other = FakeManager.onTcp()) {
+        try (StubHttpManager other = StubHttpManager.onTcp()) {
             other.answer("ListServices", ListServicesResponse.newBuilder().addServices(job).addServices(each)
                     .addServices(spread).build());
 
-            assertThat(Run.of(other, "service", "ls").out()).isEqualTo("""
+            assertThat(CliRun.of(other, "service", "ls").out()).isEqualTo("""
                     ID             NAME      MODE             REPLICAS               IMAGE         PORTS
                     9mil5ulekirt   j         replicated job   1/2 (3/5 completed)    redis:3.0.6  \s
                     9mil5ulekirt   k         global job       1/2 (3/5 completed)    redis:3.0.6  \s
                     9mil5ulekirt   redis     replicated       3/3 (max 1 per node)   redis:3.0.6  \s
                     """);
-            assertThat(Run.of(other, "service", "ls", "-f", "mode=global-job", "--format", "{{.Name}}").out())
+            assertThat(CliRun.of(other, "service", "ls", "-f", "mode=global-job", "--format", "{{.Name}}").out())
                     .isEqualTo("k\n");
         }
     }

@@ -3,8 +3,8 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.PlanUpdateRequest;
@@ -25,7 +25,7 @@ class ServicePlanTest extends TestWithManager {
                     .addSlots(slot(1, "h1", "h1", UpdateConfig.Order.STOP_FIRST)))
             .addWaves(PlannedWave.newBuilder().addSlots(slot(2, "", "h2", UpdateConfig.Order.START_FIRST))
                     .addSlots(slot(3, "h3", "", UpdateConfig.Order.STOP_FIRST)))
-            .setPeakExtraTasks(1).setSlotsLeftOut(7).setEstimate(Samples.seconds(75)).build();
+            .setPeakExtraTasks(1).setSlotsLeftOut(7).setEstimate(SampleViews.seconds(75)).build();
 
     private static PlannedSlot slot(int slot, String from, String to, UpdateConfig.Order order) {
         return PlannedSlot.newBuilder().setSlot(slot).setFromNodeName(from).setToNodeName(to).setOrder(order).build();
@@ -34,7 +34,7 @@ class ServicePlanTest extends TestWithManager {
     @BeforeEach
     void answer() {
         manager.answer("GetService",
-                GetServiceResponse.newBuilder().setService(Samples.redis()).setIndex(99).build());
+                GetServiceResponse.newBuilder().setService(SampleViews.redis()).setIndex(99).build());
     }
 
     @Test
@@ -42,7 +42,7 @@ class ServicePlanTest extends TestWithManager {
         manager.answer("PlanUpdate", PLAN);
 
         assertThat(mure("service", "update", "--plan", "--if-revision", "1", "--image", "redis:3.0.7", "redis"))
-                .isEqualTo(new Run(ExitCode.OK, """
+                .isEqualTo(new CliRun(ExitCode.OK, """
                         A new revision would be rolled out.
 
                         Differences:
@@ -69,7 +69,7 @@ class ServicePlanTest extends TestWithManager {
 
     @Test
     void showsTheShutdownDelay() {
-        manager.answer("PlanUpdate", PLAN.toBuilder().setShutdownDelay(Samples.seconds(20)).build());
+        manager.answer("PlanUpdate", PLAN.toBuilder().setShutdownDelay(SampleViews.seconds(20)).build());
 
         assertThat(mure("service", "update", "--plan", "redis").out()).endsWith("""
                 Estimated time: about 1m15s
@@ -82,7 +82,7 @@ class ServicePlanTest extends TestWithManager {
         manager.answer("PlanUpdate", PLAN.toBuilder().clearWaves().clearDifferences().setEffect(Effect.RESUMED)
                 .addBlockers("redis.2: no suitable node (insufficient resources on 3 nodes)").build());
 
-        assertThat(mure("service", "update", "--plan", "redis")).isEqualTo(new Run(ExitCode.FAILURE, """
+        assertThat(mure("service", "update", "--plan", "redis")).isEqualTo(new CliRun(ExitCode.FAILURE, """
                 Nothing would change; the paused rollout would be resumed.
 
                 Blockers:
@@ -95,6 +95,6 @@ class ServicePlanTest extends TestWithManager {
         manager.answer("PlanUpdate", PlanUpdateResponse.newBuilder().setEffect(Effect.UNCHANGED).build());
 
         assertThat(mure("service", "update", "--plan", "redis"))
-                .isEqualTo(new Run(ExitCode.OK, "Nothing would change.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Nothing would change.\n", ""));
     }
 }

@@ -3,8 +3,8 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GlobalMode;
@@ -21,37 +21,37 @@ class ServiceScaleTest extends TestWithManager {
 
     @Test
     void changesOnlyTheReplicas() throws IOException {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(Samples.redis()).build()).answer(
+        manager.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build()).answer(
                 "UpdateService",
-                UpdateServiceResponse.newBuilder().setId(Samples.REDIS_ID).build());
+                UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
 
         assertThat(mure("service", "scale", "-d", "redis=5", "web=0")).isEqualTo(
-                new Run(ExitCode.OK, "redis scaled to 5\nweb scaled to 0\n", ""));
+                new CliRun(ExitCode.OK, "redis scaled to 5\nweb scaled to 0\n", ""));
 
         UpdateServiceRequest request = UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getFirst());
         assertThat(request.getSpec().getReplicated().getReplicas()).isEqualTo(5);
-        assertThat(request.getSpec().toBuilder().setReplicated(Samples.redisSpec().getReplicated()).build())
-                .isEqualTo(Samples.redisSpec());
+        assertThat(request.getSpec().toBuilder().setReplicated(SampleViews.redisSpec().getReplicated()).build())
+                .isEqualTo(SampleViews.redisSpec());
     }
 
     @Test
     void sendsNothingWhenTheNumberIsThereAlready() {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(Samples.redis()).build());
+        manager.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build());
 
         assertThat(mure("service", "scale", "-d", "redis=3"))
-                .isEqualTo(new Run(ExitCode.OK, "redis scaled to 3\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "redis scaled to 3\n", ""));
         assertThat(manager.bodies("UpdateService")).isEmpty();
     }
 
     @Test
     void goesOnAfterAServiceThatIsUnknown() {
         manager.refuse("GetService", 404, "not_found", "service nosuch not found")
-                .answer("GetService", GetServiceResponse.newBuilder().setService(Samples.redis()).build())
-                .answer("UpdateService", UpdateServiceResponse.newBuilder().setId(Samples.REDIS_ID).build());
+                .answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
+                .answer("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
 
         assertThat(mure("service", "scale", "-d", "nosuch=1", "redis=2"))
                 .isEqualTo(
-                        new Run(ExitCode.FAILURE, "redis scaled to 2\n", "mure: service nosuch not found\n"));
+                        new CliRun(ExitCode.FAILURE, "redis scaled to 2\n", "mure: service nosuch not found\n"));
     }
 
     @ParameterizedTest
@@ -64,7 +64,7 @@ class ServiceScaleTest extends TestWithManager {
     void tellsWrongUsageBeforeItChangesAnything(String argument, String message) {
         assertThat(mure("service", "scale", "web=1", argument))
                 .isEqualTo(
-                        new Run(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure service scale --help'\n"));
+                        new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure service scale --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
 
@@ -75,7 +75,7 @@ class ServiceScaleTest extends TestWithManager {
                 .answer("RemoveService", RemoveServiceResponse.getDefaultInstance());
 
         assertThat(mure("service", "rm", "a", "nosuch", "b"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "a\nb\n", "mure: service nosuch not found\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "a\nb\n", "mure: service nosuch not found\n"));
         assertThat(RemoveServiceRequest.parseFrom(manager.bodies("RemoveService").getLast()).getService())
                 .isEqualTo("b");
     }
@@ -84,12 +84,12 @@ class ServiceScaleTest extends TestWithManager {
     void scalesNoGlobalService() {
         manager.answer("GetService",
                 GetServiceResponse.newBuilder()
-                        .setService(Samples.redis().toBuilder()
-                                .setSpec(Samples.redisSpec().toBuilder().setGlobal(GlobalMode.getDefaultInstance())))
+                        .setService(SampleViews.redis().toBuilder()
+                                .setSpec(SampleViews.redisSpec().toBuilder().setGlobal(GlobalMode.getDefaultInstance())))
                         .build());
 
         assertThat(mure("service", "scale", "g=3")).isEqualTo(
-                new Run(ExitCode.FAILURE, "",
+                new CliRun(ExitCode.FAILURE, "",
                         "mure: g: scale can only be used with replicated or replicated-job mode\n"));
         assertThat(manager.bodies("UpdateService")).isEmpty();
     }

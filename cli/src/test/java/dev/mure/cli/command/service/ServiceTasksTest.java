@@ -8,8 +8,8 @@ import static dev.mure.v1.TaskState.TASK_STATE_SHUTDOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.ListTasksRequest;
@@ -24,20 +24,20 @@ import org.junit.jupiter.api.Test;
 
 class ServiceTasksTest extends TestWithManager {
     private static final TaskView LONG_ERROR =
-            Samples.task("y72zdbyycva2aaaaaaaaaaaaa", 10, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 70,
+            SampleViews.task("y72zdbyycva2aaaaaaaaaaaaa", 10, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 70,
                     "task: non-zero exit (1): the program\nsaid more");
 
     /** The state of the golden transcript after an update and a failure. */
     private static ListTasksResponse history() {
         return ListTasksResponse.newBuilder()
                 .addTasks(LONG_ERROR)
-                .addTasks(Samples.task("334pu0puem00aaaaaaaaaaaaa", 3, 3, TASK_STATE_READY, TASK_STATE_READY, 0, ""))
-                .addTasks(Samples.task("zl6q4bp4u6qiaaaaaaaaaaaaa", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 1,
+                .addTasks(SampleViews.task("334pu0puem00aaaaaaaaaaaaa", 3, 3, TASK_STATE_READY, TASK_STATE_READY, 0, ""))
+                .addTasks(SampleViews.task("zl6q4bp4u6qiaaaaaaaaaaaaa", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 1,
                         ""))
-                .addTasks(Samples.task("7ial7zep5we7aaaaaaaaaaaaa", 3, 2, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 1,
+                .addTasks(SampleViews.task("7ial7zep5we7aaaaaaaaaaaaa", 3, 2, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 1,
                         "task: non-zero exit (1)"))
                 .addTasks(
-                        Samples.task("ubnmmxaog4p8aaaaaaaaaaaaa", 1, 2, TASK_STATE_RUNNING, TASK_STATE_RUNNING, 10, ""))
+                        SampleViews.task("ubnmmxaog4p8aaaaaaaaaaaaa", 1, 2, TASK_STATE_RUNNING, TASK_STATE_RUNNING, 10, ""))
                 .build();
     }
 
@@ -45,7 +45,7 @@ class ServiceTasksTest extends TestWithManager {
     void printsTheHistoryTree() {
         manager.answer("ListTasks", history());
 
-        assertThat(Run.onTerminal(manager, 200, "service", "ps", "redis")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(CliRun.onTerminal(manager, 200, "service", "ps", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID             NAME          IMAGE         NODE      DESIRED STATE   CURRENT STATE                  ERROR                              PORTS
                 ubnmmxaog4p8   redis.1       redis:3.0.7   h1        Running         Running 10 seconds ago                                           \s
                 334pu0puem00   redis.3       redis:3.0.8   h3        Ready           Ready less than a second ago                                     \s
@@ -112,10 +112,10 @@ class ServiceTasksTest extends TestWithManager {
     @Test
     void printsWhatItFindsAndNamesWhatItDoesNot() {
         manager.refuse("ListTasks", 404, "not_found", "x").answer("ListTasks", ListTasksResponse.newBuilder()
-                .addTasks(Samples.task("a", 1, 1, TASK_STATE_RUNNING, TASK_STATE_PENDING, 2, "no suitable node"))
+                .addTasks(SampleViews.task("a", 1, 1, TASK_STATE_RUNNING, TASK_STATE_PENDING, 2, "no suitable node"))
                 .build());
 
-        assertThat(mure("service", "ps", "nosuch", "redis")).isEqualTo(new Run(ExitCode.FAILURE, """
+        assertThat(mure("service", "ps", "nosuch", "redis")).isEqualTo(new CliRun(ExitCode.FAILURE, """
                 ID        NAME      IMAGE         NODE      DESIRED STATE   CURRENT STATE           ERROR                PORTS
                 a         redis.1   redis:3.0.6   h1        Running         Pending 2 seconds ago   "no suitable node"  \s
                 """, "mure: no such service: nosuch\n"));
@@ -126,17 +126,17 @@ class ServiceTasksTest extends TestWithManager {
         manager.refuse("ListTasks", 404, "not_found", "x");
 
         assertThat(mure("service", "ps", "nosuch"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: no such service: nosuch\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: no such service: nosuch\n"));
         assertThat(mure("service", "ps")).isEqualTo(
-                new Run(ExitCode.WRONG_USAGE, "", "mure: missing argument: SERVICE; see 'mure service ps --help'\n"));
+                new CliRun(ExitCode.WRONG_USAGE, "", "mure: missing argument: SERVICE; see 'mure service ps --help'\n"));
     }
 
     @Test
     void namesTasksOfGlobalServicesByTheirNodes() {
-        TaskView.Builder global = Samples.running(7, 1).toBuilder();
+        TaskView.Builder global = SampleViews.running(7, 1).toBuilder();
         global.getTaskBuilder().setOnlyNodeId("pcobtxghrhld6p5uq2s6jhyb3");
         TaskView.Builder replaced =
-                Samples.task("old", 7, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 9, "").toBuilder();
+                SampleViews.task("old", 7, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 9, "").toBuilder();
         replaced.getTaskBuilder().setOnlyNodeId("pcobtxghrhld6p5uq2s6jhyb3").getMetaBuilder().setCreatedVersion(0);
         manager.answer("ListTasks", ListTasksResponse.newBuilder().addTasks(replaced).addTasks(global).build());
 
@@ -149,13 +149,13 @@ class ServiceTasksTest extends TestWithManager {
 
     @Test
     void showsCrashLoopsAndPorts() {
-        TaskView.Builder waiting = Samples.task("a", 1, 1, TASK_STATE_READY, TASK_STATE_READY, 5, "").toBuilder();
+        TaskView.Builder waiting = SampleViews.task("a", 1, 1, TASK_STATE_READY, TASK_STATE_READY, 5, "").toBuilder();
         waiting.getTaskBuilder().setRestart(Restart.newBuilder().setInARow(4).setNotBeforeClockMillis(140_000))
                 .getStatusBuilder().setClockMillis(100_000);
-        TaskView.Builder first = Samples.task("b", 2, 1, TASK_STATE_READY, TASK_STATE_READY, 5, "").toBuilder();
+        TaskView.Builder first = SampleViews.task("b", 2, 1, TASK_STATE_READY, TASK_STATE_READY, 5, "").toBuilder();
         first.getTaskBuilder().setRestart(Restart.newBuilder().setInARow(1).setNotBeforeClockMillis(105_000))
                 .getStatusBuilder().setClockMillis(100_000);
-        TaskView.Builder published = Samples.running(3, 1).toBuilder();
+        TaskView.Builder published = SampleViews.running(3, 1).toBuilder();
         published.getTaskBuilder().getStatusBuilder().getContainerBuilder()
                 .addPorts(port(80, 8080, PortConfig.Protocol.TCP))
                 .addPorts(port(53, 32768, PortConfig.Protocol.UDP));

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.ExitCodeName;
-import dev.mure.cli.testing.FakeManager;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ImageChoice;
@@ -28,14 +28,14 @@ import org.junit.jupiter.params.converter.ConvertWith;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What an update tells of its rollout, and how it treats one that is paused. */
-class ServiceUpdateRolloutTest extends UpdatedService {
+class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
     private static ServiceProgress progress(RolloutState state, String message, int updated) {
         ServiceView service =
-                Samples.redis().toBuilder().setRevision(2).setRollout(Samples.rollout(state, message)).build();
+                SampleViews.redis().toBuilder().setRevision(2).setRollout(SampleViews.rollout(state, message)).build();
         ServiceProgress.Builder progress = ServiceProgress.newBuilder().setService(service).setIndex(100 + updated);
         for (int slot = 1; slot <= 3; slot++) {
             progress.addTasks(
-                    Samples.running(slot, slot <= updated ? 2 : 1).toBuilder().setUpToDate(slot <= updated));
+                    SampleViews.running(slot, slot <= updated ? 2 : 1).toBuilder().setUpToDate(slot <= updated));
         }
         return progress.build();
     }
@@ -44,14 +44,14 @@ class ServiceUpdateRolloutTest extends UpdatedService {
     void followsTheRolloutOverAKilledManager() throws IOException {
         answer(Effect.NEW_REVISION);
         manager.answer("WatchService",
-                FakeManager.stream(List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
+                StubHttpManager.stream(List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
                         progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 1)), ""))
                 .answer("WatchService",
-                        FakeManager.openStream(
+                        StubHttpManager.openStream(
                                 List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 2),
                                         progress(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed", 3))));
 
-        assertThat(mure("service", "update", "--image", "redis:3.0.7", "redis")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("service", "update", "--image", "redis:3.0.7", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 redis
                 overall progress: 0 out of 3 tasks
                 1/3: \s
@@ -69,9 +69,9 @@ class ServiceUpdateRolloutTest extends UpdatedService {
         answer(Effect.NEW_REVISION);
         String why = "update paused due to failure or early termination of task 7ial7zep5we7g3rz413u7rmdt";
         manager.answer("WatchService",
-                FakeManager.openStream(List.of(progress(RolloutState.ROLLOUT_STATE_PAUSED, why, 0))));
+                StubHttpManager.openStream(List.of(progress(RolloutState.ROLLOUT_STATE_PAUSED, why, 0))));
 
-        Run run = mure("service", "update", "--image", "redis:bad", "redis");
+        CliRun run = mure("service", "update", "--image", "redis:bad", "redis");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.PAUSED);
         assertThat(run.err()).isEqualTo("service update paused: " + why + "\n");
@@ -86,7 +86,7 @@ class ServiceUpdateRolloutTest extends UpdatedService {
         paused.getServiceBuilder().getRolloutBuilder().setPauseCause(PauseCause.PAUSE_CAUSE_FAILURE)
                 .setFailure(RolloutFailure.newBuilder().setSlot(2).setNodeName("h3").setError("task: non-zero exit (1)")
                         .addLastOutput("reading configuration").addLastOutput("bad port"));
-        manager.answer("WatchService", FakeManager.openStream(List.of(paused.build())));
+        manager.answer("WatchService", StubHttpManager.openStream(List.of(paused.build())));
 
         assertThat(mure("service", "update", "--image", "redis:bad", "redis").err()).isEqualTo("""
                 service update paused: update paused due to x
@@ -104,11 +104,11 @@ class ServiceUpdateRolloutTest extends UpdatedService {
         ServiceProgress.Builder done =
                 rollingBack(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", 3);
         manager.answer("WatchService",
-                FakeManager.openStream(List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
+                StubHttpManager.openStream(List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
                         back.build(), done.build())));
 
         assertThat(mure("service", "update", "--image", "redis:bad", "redis"))
-                .isEqualTo(new Run(ExitCode.ROLLED_BACK, """
+                .isEqualTo(new CliRun(ExitCode.ROLLED_BACK, """
                         redis
                         overall progress: 0 out of 3 tasks
                         1/3: \s
@@ -130,9 +130,9 @@ class ServiceUpdateRolloutTest extends UpdatedService {
         return progress;
     }
 
-    private Run updatePaused(PauseCause cause, String... flags) {
-        ServiceView.Builder service = Samples.redis().toBuilder().setSpec(CURRENT).setRevision(2)
-                .setRollout(Samples.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused after the canary").toBuilder()
+    private CliRun updatePaused(PauseCause cause, String... flags) {
+        ServiceView.Builder service = SampleViews.redis().toBuilder().setSpec(CURRENT).setRevision(2)
+                .setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused after the canary").toBuilder()
                         .setPauseCause(cause));
         manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).setIndex(99).build());
         List<String> arguments = new ArrayList<>(List.of("service", "update"));
@@ -150,7 +150,7 @@ class ServiceUpdateRolloutTest extends UpdatedService {
         "--env-rm TYPO                       | OK"})
     void leavesAPausedRolloutWhenTheFlagsChangeNothing(String flags,
             @ConvertWith(ExitCodeName.class) ExitCode exitCode) {
-        Run run = updatePaused(PauseCause.PAUSE_CAUSE_CANARY, flags.split(" +"));
+        CliRun run = updatePaused(PauseCause.PAUSE_CAUSE_CANARY, flags.split(" +"));
 
         assertThat(run.exitCode()).isEqualTo(exitCode);
         assertThat(run.out()).isEqualTo("redis\n");
@@ -169,9 +169,9 @@ class ServiceUpdateRolloutTest extends UpdatedService {
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(4))
                 .build());
         manager.answer("UpdateService",
-                UpdateServiceResponse.newBuilder().setId(Samples.REDIS_ID).setEffect(Effect.UNCHANGED).setRevision(2)
+                UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setEffect(Effect.UNCHANGED).setRevision(2)
                         .addWarnings("no registry answers").build());
-        Run run = updatePaused(PauseCause.PAUSE_CAUSE_CANARY, "--image", "redis:3.0.6");
+        CliRun run = updatePaused(PauseCause.PAUSE_CAUSE_CANARY, "--image", "redis:3.0.6");
         UpdateServiceRequest request = UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast());
         assertThat(request.getImageChoice()).isEqualTo(ImageChoice.IMAGE_CHOICE_LOOK_UP);
         assertThat(request.getKeepPaused()).isTrue();

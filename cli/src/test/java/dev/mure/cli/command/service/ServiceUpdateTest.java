@@ -3,10 +3,10 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an update sends, and what it refuses. */
-class ServiceUpdateTest extends UpdatedService {
+class ServiceUpdateTest extends ServiceUpdateFixture {
     private ServiceSpec update(String... flags) throws IOException {
         return updateOf(CURRENT, flags);
     }
@@ -48,7 +48,7 @@ class ServiceUpdateTest extends UpdatedService {
         System.arraycopy(new String[]{"service", "update", "--detach"}, 0, arguments, 0, 3);
         System.arraycopy(flags, 0, arguments, 3, flags.length);
         arguments[arguments.length - 1] = "redis";
-        assertThat(mure(arguments)).isEqualTo(new Run(ExitCode.OK, "redis\n", ""));
+        assertThat(mure(arguments)).isEqualTo(new CliRun(ExitCode.OK, "redis\n", ""));
         return UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getSpec();
     }
 
@@ -63,7 +63,7 @@ class ServiceUpdateTest extends UpdatedService {
 
         assertThat(update("--image", "redis:3.0.7")).isEqualTo(expected.build());
         UpdateServiceRequest request = UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast());
-        assertThat(request.getService()).isEqualTo(Samples.REDIS_ID);
+        assertThat(request.getService()).isEqualTo(SampleViews.REDIS_ID);
         assertThat(request.getSpecVersion()).isEqualTo(1217);
         assertThat(request.getRequest().getId()).isEqualTo("request-1");
         assertThat(request.getRequest().getFirstIndex()).isEqualTo(99);
@@ -96,7 +96,7 @@ class ServiceUpdateTest extends UpdatedService {
         answer(current.build(), Effect.SPEC_CHANGED);
 
         assertThat(mure(("service update --detach " + flags + " redis").split(" +")))
-                .isEqualTo(new Run(ExitCode.OK, "redis\n", "mure: " + warning + "\n"));
+                .isEqualTo(new CliRun(ExitCode.OK, "redis\n", "mure: " + warning + "\n"));
         assertThat(mure(("service update --detach --replicas 7 " + flags + " redis").split(" +")).err())
                 .isEqualTo("mure: " + warning + "\n");
         assertThat(manager.bodies("UpdateService")).hasSize(1);
@@ -148,18 +148,18 @@ class ServiceUpdateTest extends UpdatedService {
                 "--update-order", "auto", "--restart-max-delay", "1m", "--max-unavailable", "25%");
 
         assertThat(spec.getReplicated().getReplicas()).isEqualTo(5);
-        assertThat(spec.getUpdate().getDelay()).isEqualTo(Samples.seconds(0));
+        assertThat(spec.getUpdate().getDelay()).isEqualTo(SampleViews.seconds(0));
         assertThat(spec.getUpdate().getParallelism().getCount()).isEqualTo(2);
         assertThat(spec.getTask().getRestart().getMaxAttempts()).isEqualTo(4);
-        assertThat(spec.getTask().getRestart().getDelay()).isEqualTo(Samples.seconds(5));
+        assertThat(spec.getTask().getRestart().getDelay()).isEqualTo(SampleViews.seconds(5));
         assertThat(spec.getRollback()).isEqualTo(
                 CURRENT.getRollback().toBuilder().setParallelism(Share.newBuilder().setCount(0)).build());
         assertThat(spec.getUpdate().getOrder()).isEqualTo(UpdateConfig.Order.AUTO);
-        assertThat(spec.getTask().getRestart().getMaxDelay()).isEqualTo(Samples.seconds(60));
+        assertThat(spec.getTask().getRestart().getMaxDelay()).isEqualTo(SampleViews.seconds(60));
         assertThat(spec.getMaxUnavailable()).isEqualTo(Share.newBuilder().setPercent(25).build());
         assertThat(container(spec).getCommandList()).containsExactly("a", "b");
         assertThat(container(spec).getDir()).isEqualTo("/x");
-        assertThat(container(spec).getStopGracePeriod()).isEqualTo(Samples.seconds(1));
+        assertThat(container(spec).getStopGracePeriod()).isEqualTo(SampleViews.seconds(1));
     }
 
     @ParameterizedTest
@@ -184,12 +184,12 @@ class ServiceUpdateTest extends UpdatedService {
 
     @Test
     void readsAgainWhenSomebodyElseWasQuicker() throws IOException {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(Samples.redis()).setIndex(1).build())
+        manager.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).setIndex(1).build())
                 .answer("GetService",
-                        GetServiceResponse.newBuilder().setService(Samples.redis().toBuilder().setSpecVersion(1218))
+                        GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpecVersion(1218))
                                 .setIndex(2).build())
                 .refuse("UpdateService", 409, "aborted", "changed")
-                .answer("UpdateService", UpdateServiceResponse.newBuilder().setId(Samples.REDIS_ID).build());
+                .answer("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
 
         assertThat(mure("service", "update", "-d", "--image", "x", "redis").exitCode()).isEqualTo(ExitCode.OK);
 
@@ -202,12 +202,12 @@ class ServiceUpdateTest extends UpdatedService {
     @Test
     void doesNotReadAgainForEver() throws IOException {
         FakeTime time = new FakeTime();
-        try (FakeManager busy = FakeManager.onTcp()) {
-            busy.answer("GetService", GetServiceResponse.newBuilder().setService(Samples.redis()).build())
+        try (StubHttpManager busy = StubHttpManager.onTcp()) {
+            busy.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
                     .refuse("UpdateService", 409, "aborted", "service redis was changed since it was read");
 
-            assertThat(Run.of(Map.of("MURE_HOST", busy.address()), time, "service", "update", "-d", "redis"))
-                    .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: service redis was changed since it was read\n"));
+            assertThat(CliRun.of(Map.of("MURE_HOST", busy.address()), time, "service", "update", "-d", "redis"))
+                    .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service redis was changed since it was read\n"));
             assertThat(time.elapsed()).isBetween(Duration.ofSeconds(30), Duration.ofSeconds(31));
         }
     }
@@ -217,7 +217,7 @@ class ServiceUpdateTest extends UpdatedService {
         manager.refuse("GetService", 404, "not_found", "service nosuch not found");
 
         assertThat(mure("service", "update", "--image", "x", "nosuch"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: service nosuch not found\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service nosuch not found\n"));
     }
 
     @ParameterizedTest
@@ -227,7 +227,7 @@ class ServiceUpdateTest extends UpdatedService {
         "--rollback --image x redis", "--health-cmd x --no-healthcheck redis", "--update-canary 0% redis",
         "redis other", "", "--name x redis"})
     void tellsWrongUsageInOneLineAndSendsNothing(String arguments) {
-        Run run = mure(("service update " + arguments).trim().split(" "));
+        CliRun run = mure(("service update " + arguments).trim().split(" "));
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: ").endsWith("; see 'mure service update --help'\n")
@@ -349,7 +349,7 @@ class ServiceUpdateTest extends UpdatedService {
     @Test
     void takesStagesAndHealthChecksAway() throws IOException {
         ServiceSpec.Builder current = CURRENT.toBuilder().setMaxUnavailable(Share.newBuilder().setCount(1));
-        current.getUpdateBuilder().setCanary(Share.newBuilder().setCount(1)).setCanaryWait(Samples.seconds(9))
+        current.getUpdateBuilder().setCanary(Share.newBuilder().setCount(1)).setCanaryWait(SampleViews.seconds(9))
                 .addPauseAfter(Share.newBuilder().setPercent(50));
         current.getTaskBuilder().getContainerBuilder()
                 .setHealth(HealthConfig.newBuilder().addTest("CMD-SHELL").addTest("true").setRetries(3));
@@ -367,7 +367,7 @@ class ServiceUpdateTest extends UpdatedService {
     @Test
     void refusesReplicasForAGlobalService() {
         manager.answer("GetService", GetServiceResponse.newBuilder()
-                .setService(Samples.redis().toBuilder()
+                .setService(SampleViews.redis().toBuilder()
                         .setSpec(CURRENT.toBuilder().setGlobal(GlobalMode.getDefaultInstance())))
                 .build());
 
@@ -383,17 +383,17 @@ class ServiceUpdateTest extends UpdatedService {
                 .isEqualTo(1);
 
         assertThat(mure("service", "update", "--if-revision", "7", "--image", "x", "redis")).isEqualTo(
-                new Run(ExitCode.FAILURE, "", "mure: service redis is at revision 1, not 7: nothing was changed\n"));
+                new CliRun(ExitCode.FAILURE, "", "mure: service redis is at revision 1, not 7: nothing was changed\n"));
         assertThat(manager.bodies("UpdateService")).hasSize(1);
     }
 
     @Test
     void takesBackWhatWasUpdated() throws IOException {
         manager.answer("RollbackService",
-                RollbackServiceResponse.newBuilder().setId(Samples.REDIS_ID).setRevision(1).setIndex(5).build());
+                RollbackServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(1).setIndex(5).build());
 
         assertThat(mure("service", "update", "-d", "--rollback", "redis"))
-                .isEqualTo(new Run(ExitCode.OK, "redis\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "redis\n", ""));
         assertThat(RollbackServiceRequest.parseFrom(manager.bodies("RollbackService").getFirst()))
                 .isEqualTo(RollbackServiceRequest.newBuilder().setService("redis")
                         .setRequest(RequestId.newBuilder().setId("request-1")).build());

@@ -3,7 +3,7 @@ package dev.mure.cli.command.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.DeployStackRequest;
@@ -34,7 +34,7 @@ class StackDeployTest extends TestWithManager {
 
     @BeforeEach
     void aFileAndALeaderOfThisBuild() throws IOException {
-        file = Files.writeString(folder.resolve("compose.yml"), """
+        file = Files.writeString(directory.resolve("compose.yml"), """
                 name: shop
                 services:
                   web:
@@ -69,7 +69,7 @@ class StackDeployTest extends TestWithManager {
         shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 4s"));
         shows(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
 
-        assertThat(mure("stack", "deploy", "-c", file)).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("stack", "deploy", "-c", file)).isEqualTo(new CliRun(ExitCode.OK, """
                 Updating service shop_web
                 shop_web: 2/2  watched for 1m5s
                 shop_web: 2/2  done
@@ -91,7 +91,7 @@ class StackDeployTest extends TestWithManager {
         shows(stack(state, Progress.DONE, "").setRolloutIndex(rollout).setMessage("shop_web: why")
                 .setAuthor("admin bob"));
 
-        Run run = mure("stack", "deploy", "-c", file);
+        CliRun run = mure("stack", "deploy", "-c", file);
 
         assertThat(run.exitCode().number()).isEqualTo(exitCode);
         assertThat(run.err()).contains(words).hasLineCount(1);
@@ -149,7 +149,7 @@ class StackDeployTest extends TestWithManager {
         shows(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, "").addWarnings("two").addWarnings("three"));
 
         assertThat(mure("stack", "deploy", "-q", "-c", file))
-                .isEqualTo(new Run(ExitCode.OK, "", "mure: one\nmure: two\nmure: three\n"));
+                .isEqualTo(new CliRun(ExitCode.OK, "", "mure: one\nmure: two\nmure: three\n"));
     }
 
     @Test
@@ -164,7 +164,7 @@ class StackDeployTest extends TestWithManager {
     void configAndDeployReportAllErrorsWithoutAManager() throws IOException {
         Files.writeString(Path.of(file), "services:\n  web:\n    image: Web\n    mem_limit: 1k\n");
 
-        Run config = mure("stack", "config", "-c", file);
+        CliRun config = mure("stack", "config", "-c", file);
 
         assertThat(config.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(config.err().lines()).satisfiesExactly(
@@ -189,10 +189,10 @@ class StackDeployTest extends TestWithManager {
     @CsvSource({"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
         "docker-compose.override.yaml"})
     void anOverrideFileThatIsNotReadIsNamed(String name) throws IOException {
-        assertThat(ComposeFlags.unreadOverride(folder, "compose.yml")).isEmpty();
-        Files.writeString(folder.resolve(name), "");
+        assertThat(ComposeFlags.unreadOverride(directory, "compose.yml")).isEmpty();
+        Files.writeString(directory.resolve(name), "");
 
-        assertThat(ComposeFlags.unreadOverride(folder, "compose.yml"))
+        assertThat(ComposeFlags.unreadOverride(directory, "compose.yml"))
                 .containsExactly(name + " is not read: to include it, add -c compose.yml -c " + name);
     }
 
@@ -200,7 +200,7 @@ class StackDeployTest extends TestWithManager {
     void aWrongFileReachesNoManager() throws IOException {
         Files.writeString(Path.of(file), "services:\n  web:\n    imgae: web:1\n");
 
-        Run run = mure("stack", "deploy", "-c", file, "shop");
+        CliRun run = mure("stack", "deploy", "-c", file, "shop");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).contains("compose.yml:3", "image").hasLineCount(1);

@@ -40,8 +40,8 @@ class NodeServicesTest {
 
     @BeforeEach
     void install() throws IOException {
-        for (String folder : List.of("usr/lib/systemd/system", "etc", "run")) {
-            Files.createDirectories(root.resolve(folder));
+        for (String directory : List.of("usr/lib/systemd/system", "etc", "run")) {
+            Files.createDirectories(root.resolve(directory));
         }
         Files.createFile(root.resolve("usr/lib/systemd/system/mure-manager.service"));
     }

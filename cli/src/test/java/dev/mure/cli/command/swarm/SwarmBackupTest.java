@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.mure.backup.BackupReader;
 import dev.mure.backup.Passphrase;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
@@ -32,10 +32,10 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void savesTheWholeStreamAndWarnsThatItIsInClear() throws IOException {
-        manager.answer("BackUpCluster", FakeManager.stream(List.of(HEADER, part("the "), part("state")), "{}"));
-        Path file = folder.resolve("b");
-        Run run = mure("swarm", "backup", file.toString());
-        assertThat(run).isEqualTo(new Run(ExitCode.OK, "Saved the state at index 17: 3 nodes, 2 services, 5 tasks.\n",
+        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("the "), part("state")), "{}"));
+        Path file = directory.resolve("b");
+        CliRun run = mure("swarm", "backup", file.toString());
+        assertThat(run).isEqualTo(new CliRun(ExitCode.OK, "Saved the state at index 17: 3 nodes, 2 services, 5 tasks.\n",
                 "mure: " + file
                         + " holds the private key of the cluster and its join tokens in clear: keep it like a key,"
                         + " or seal it with --passphrase-file\n"));
@@ -45,10 +45,10 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void sealsItWithThePassphraseOfAFile() throws IOException {
-        manager.answer("BackUpCluster", FakeManager.stream(List.of(HEADER, part("the state")), "{}"));
-        Path secret = Files.writeString(folder.resolve("p"), "correct horse\n");
-        Path file = folder.resolve("b");
-        Run run = mure("swarm", "backup", "--passphrase-file", secret.toString(), file.toString());
+        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("the state")), "{}"));
+        Path secret = Files.writeString(directory.resolve("p"), "correct horse\n");
+        Path file = directory.resolve("b");
+        CliRun run = mure("swarm", "backup", "--passphrase-file", secret.toString(), file.toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.err()).isEmpty();
         assertThat(content(file, Optional.of(Passphrase.ofFile(secret)))).isEqualTo("the state");
@@ -56,17 +56,17 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void beginsAnewWhenAStreamBreaks() throws IOException {
-        manager.answer("BackUpCluster", FakeManager.stream(List.of(HEADER, part("hal")), ""))
-                .answer("BackUpCluster", FakeManager.stream(List.of(HEADER, part("the state")), "{}"));
-        Path file = folder.resolve("b");
+        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("hal")), ""))
+                .answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("the state")), "{}"));
+        Path file = directory.resolve("b");
         assertThat(mure("swarm", "backup", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
         assertThat(content(file, Optional.empty())).isEqualTo("the state");
     }
 
     @Test
     void leavesNothingWhenNoManagerGivesAllOfIt() throws IOException {
-        manager.answer("BackUpCluster", FakeManager.stream(List.of(HEADER, part("hal")), ""));
-        Run run = mure("swarm", "backup", folder.resolve("b").toString());
+        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("hal")), ""));
+        CliRun run = mure("swarm", "backup", directory.resolve("b").toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
         assertThat(run.err()).startsWith("mure: no manager at ").contains("gave the whole state within 30 seconds")
                 .hasLineCount(1);
@@ -75,24 +75,24 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void tellsARefusalAndALostQuorumAtOnce() throws IOException {
-        manager.answer("BackUpCluster", FakeManager.stream(List.of(),
+        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(),
                 "{\"error\":{\"code\":\"resource_exhausted\",\"message\":\"this manager gives 4 backups\"}}"))
-                .answer("BackUpCluster", FakeManager.stream(List.of(),
+                .answer("BackUpCluster", StubHttpManager.stream(List.of(),
                         "{\"error\":{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\",\"details\":"
                                 + "[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"}]}}"));
-        assertThat(mure("swarm", "backup", folder.resolve("b").toString()))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: this manager gives 4 backups\n"));
-        assertThat(mure("swarm", "backup", folder.resolve("b").toString()))
-                .isEqualTo(new Run(ExitCode.UNREACHABLE, "", "mure: 2 of 3 managers are unreachable\n"));
+        assertThat(mure("swarm", "backup", directory.resolve("b").toString()))
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: this manager gives 4 backups\n"));
+        assertThat(mure("swarm", "backup", directory.resolve("b").toString()))
+                .isEqualTo(new CliRun(ExitCode.UNREACHABLE, "", "mure: 2 of 3 managers are unreachable\n"));
         assertThat(manager.requests()).hasSize(2);
     }
 
     @Test
     void doesNotReplaceAFileUnlessForced() throws IOException {
-        manager.answer("BackUpCluster", FakeManager.stream(List.of(HEADER, part("new")), "{}"));
-        Path file = Files.writeString(folder.resolve("b"), "old");
+        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("new")), "{}"));
+        Path file = Files.writeString(directory.resolve("b"), "old");
         assertThat(mure("swarm", "backup", file.toString()))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: " + file + " is there already: --force replaces it\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: " + file + " is there already: --force replaces it\n"));
         assertThat(file).hasContent("old");
         assertThat(mure("swarm", "backup", "--force", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
         assertThat(content(file, Optional.empty())).isEqualTo("new");
@@ -100,11 +100,11 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void refusesBadInputBeforeItAsksAnybody() throws IOException {
-        Path shortOne = Files.writeString(folder.resolve("p"), "short");
-        String file = folder.resolve("b").toString();
+        Path shortOne = Files.writeString(directory.resolve("p"), "short");
+        String file = directory.resolve("b").toString();
         assertThat(mure("swarm", "backup").err()).startsWith("mure: missing argument: FILE");
-        assertThat(mure("swarm", "backup", folder.toString()).err())
-                .isEqualTo("mure: " + folder + " is a folder: name a file\n");
+        assertThat(mure("swarm", "backup", directory.toString()).err())
+                .isEqualTo("mure: " + directory + " is a folder: name a file\n");
         assertThat(mure("swarm", "backup", "--passphrase-file", shortOne.toString(), file).err()).isEqualTo(
                 "mure: --passphrase-file " + shortOne + ": a passphrase must have at least 8 characters\n");
         assertThat(mure("swarm", "backup", "--passphrase", "--passphrase-file", "x", file).exitCode())
@@ -116,9 +116,9 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void tellsThatItCantWrite() throws IOException {
-        manager.answer("BackUpCluster", FakeManager.stream(List.of(HEADER, part("state")), "{}"));
-        Path file = folder.resolve("nosuch").resolve("b");
-        Run run = mure("swarm", "backup", file.toString());
+        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("state")), "{}"));
+        Path file = directory.resolve("nosuch").resolve("b");
+        CliRun run = mure("swarm", "backup", file.toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).startsWith("mure: " + file + " can't be written: ").hasLineCount(1);
     }
@@ -130,7 +130,7 @@ class SwarmBackupTest extends TestWithManager {
     }
 
     private List<String> files() throws IOException {
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.map(path -> String.valueOf(path.getFileName())).sorted().toList();
         }
     }

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
 import dev.mure.cli.context.Pem;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.features.FeatureLevel;
 import dev.mure.v1.AwaitedNode;
@@ -58,13 +58,13 @@ class SwarmCaTest extends TestWithManager {
     @Test
     void printsTheRoot() {
         answer(ROOT);
-        assertThat(mure("swarm", "ca")).isEqualTo(new Run(ExitCode.OK, PEM, ""));
+        assertThat(mure("swarm", "ca")).isEqualTo(new CliRun(ExitCode.OK, PEM, ""));
     }
 
     @Test
     void saysBesideTheRootHowFarItsRotationIs() {
         answer(halfway());
-        assertThat(mure("swarm", "ca")).isEqualTo(new Run(ExitCode.OK, PEM, "mure: a new root takes the place of"
+        assertThat(mure("swarm", "ca")).isEqualTo(new CliRun(ExitCode.OK, PEM, "mure: a new root takes the place of"
                 + " the old one: 1 of 3 nodes have certificates of it, waiting for w1, w2 (down); for those that are"
                 + " down 1h0m0s at most\n"));
     }
@@ -72,7 +72,7 @@ class SwarmCaTest extends TestWithManager {
     @Test
     void rotatesAndShowsHowItGoes() throws IOException {
         answer(halfway(), halfway(), ROOT);
-        assertThat(mure("swarm", "ca", "--rotate", "--wait-for-down", "10m")).isEqualTo(new Run(ExitCode.OK, DIGEST
+        assertThat(mure("swarm", "ca", "--rotate", "--wait-for-down", "10m")).isEqualTo(new CliRun(ExitCode.OK, DIGEST
                 + "  rotated TLS certificates:  1/3 nodes\n"
                 + "  rotated CA certificates:   0/3 nodes\n"
                 + "waiting for w1, w2 (down); for those that are down 1h0m0s at most\n"
@@ -86,9 +86,9 @@ class SwarmCaTest extends TestWithManager {
     @Test
     void quietWaitsAndDetachedDoesNot() {
         answer(halfway(), ROOT);
-        assertThat(mure("swarm", "ca", "--rotate", "--quiet")).isEqualTo(new Run(ExitCode.OK, "", ""));
+        assertThat(mure("swarm", "ca", "--rotate", "--quiet")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
         assertThat(manager.bodies("GetRoot")).hasSize(2);
-        assertThat(mure("swarm", "ca", "--rotate", "--detach")).isEqualTo(new Run(ExitCode.OK, "", ""));
+        assertThat(mure("swarm", "ca", "--rotate", "--detach")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
         assertThat(manager.bodies("GetRoot")).hasSize(2);
     }
 
@@ -97,7 +97,7 @@ class SwarmCaTest extends TestWithManager {
     void endsWellWhenTheClientCertificateGoesWithTheOldRoot() {
         answer(halfway());
         manager.refuse("GetRoot", 403, "permission_denied", "the certificate of alice was revoked");
-        Run run = mure("swarm", "ca", "--rotate", "--quiet");
+        CliRun run = mure("swarm", "ca", "--rotate", "--quiet");
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.err())
                 .startsWith("mure: the old root is gone, and the client certificate of this command with it");
@@ -108,7 +108,7 @@ class SwarmCaTest extends TestWithManager {
     void asksNothingMoreOnceTheOldRootIsGone() {
         answer(halfway(), ROOT);
         manager.refuse("GetRoot", 403, "permission_denied", "the certificate of alice was revoked");
-        Run run = mure("swarm", "ca", "--rotate");
+        CliRun run = mure("swarm", "ca", "--rotate");
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.out()).endsWith(PEM);
     }
@@ -124,9 +124,9 @@ class SwarmCaTest extends TestWithManager {
         assertThat(request.getRootCertificate()).isEqualTo(ROOT.getCertificate());
         assertThat(request.getRootKey().toByteArray()).containsExactly(1);
 
-        Run half = mure("swarm", "ca", "--rotate", "--ca-cert", certificate.toString());
+        CliRun half = mure("swarm", "ca", "--rotate", "--ca-cert", certificate.toString());
         assertThat(half.err()).startsWith("mure: --ca-cert and --ca-key belong together");
-        Run swapped = mure("swarm", "ca", "--rotate", "--ca-cert", key.toString(), "--ca-key", key.toString());
+        CliRun swapped = mure("swarm", "ca", "--rotate", "--ca-cert", key.toString(), "--ca-key", key.toString());
         assertThat(swapped.err()).startsWith("mure: --ca-cert " + key + ": expected one CERTIFICATE in PEM, found 0");
     }
 
@@ -134,7 +134,7 @@ class SwarmCaTest extends TestWithManager {
     @ValueSource(
             strings = {"--detach", "--quiet", "--ca-cert=x", "--ca-key=x", "--cert-expiry=1h", "--wait-for-down=1h"})
     void flagsOfTheRotationNeedIt(String flag) {
-        Run run = mure("swarm", "ca", flag);
+        CliRun run = mure("swarm", "ca", flag);
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).contains(" is for --rotate only");
         assertThat(manager.requests()).isEmpty();
@@ -150,7 +150,7 @@ class SwarmCaTest extends TestWithManager {
                 .contains("--task-history-limit");
         assertThat(manager.requests()).isEmpty();
         assertThat(mure("swarm", "update", "--task-history-limit", "3"))
-                .isEqualTo(new Run(ExitCode.OK, "Swarm updated.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
         assertThat(SetTaskHistoryLimitRequest.parseFrom(manager.bodies("SetTaskHistoryLimit").getFirst()).getLimit())
                 .isEqualTo(3);
     }
@@ -159,7 +159,7 @@ class SwarmCaTest extends TestWithManager {
     void setsHowLongCertificatesAreGood() throws IOException {
         manager.answer("SetCertificateLifetime", SetCertificateLifetimeResponse.getDefaultInstance());
         assertThat(mure("swarm", "update", "--cert-expiry", "48h"))
-                .isEqualTo(new Run(ExitCode.OK, "Swarm updated.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
         assertThat(SetCertificateLifetimeRequest.parseFrom(manager.bodies("SetCertificateLifetime").getFirst())
                 .getLifetime()).isEqualTo(Duration.newBuilder().setSeconds(172_800).build());
     }

@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.context.Pem;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
@@ -71,7 +71,7 @@ class SwarmClientCertificateTest extends TestWithManager {
         manager.answer("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
                 .setCertificate(ByteString.copyFromUtf8("cert")).setRootCertificate(ByteString.copyFromUtf8("root"))
                 .build());
-        Run run = mure("swarm", "client-certificate", "alice");
+        CliRun run = mure("swarm", "client-certificate", "alice");
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.out()).startsWith("""
                 -----BEGIN CERTIFICATE-----
@@ -87,9 +87,9 @@ class SwarmClientCertificateTest extends TestWithManager {
         assertThat(request().hasValid()).isFalse();
         assertThat(KeyFactory.getInstance("EC")
                 .generatePublic(new X509EncodedKeySpec(request().getPublicKey().toByteArray()))).isNotNull();
-        Path file = folder.resolve("alice.pem");
+        Path file = directory.resolve("alice.pem");
         assertThat(mure("swarm", "client-certificate", "--role", "admin", "--valid", "2h", "-o", file.toString(),
-                "alice")).isEqualTo(new Run(ExitCode.OK, "", ""));
+                "alice")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
         assertThat(request().getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_ADMIN);
         assertThat(request().getValid().getSeconds()).isEqualTo(7_200);
         assertThat(file).content().endsWith("-----END PRIVATE KEY-----\n");
@@ -108,11 +108,11 @@ class SwarmClientCertificateTest extends TestWithManager {
                 .setCertificate(der(ALICE)).setRootCertificate(der(ROOT)).build());
         manager.answer("RenewClientCertificate",
                 RenewClientCertificateResponse.newBuilder().setCertificate(der(ALICE_FOR_LONGER)).build());
-        mure("swarm", "client-certificate", "--renewable", form, folder.resolve("alice").toString(), "alice");
+        mure("swarm", "client-certificate", "--renewable", form, directory.resolve("alice").toString(), "alice");
         assertThat(request().getRenewable()).isTrue();
-        Path file = Files.setPosixFilePermissions(folder.resolve(name), PosixFilePermissions.fromString("r--r-----"));
+        Path file = Files.setPosixFilePermissions(directory.resolve(name), PosixFilePermissions.fromString("r--r-----"));
         String before = Files.readString(file);
-        String link = Files.createSymbolicLink(folder.resolve("link"), folder.resolve("alice")).toString();
+        String link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("alice")).toString();
 
         assertThat(mure("swarm", "client-certificate", "--renew", link).out()).startsWith(link + " was renewed");
 
@@ -120,12 +120,12 @@ class SwarmClientCertificateTest extends TestWithManager {
                 Pem.block(Pem.CERTIFICATE, der(ALICE_FOR_LONGER).toByteArray())));
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("r--r-----");
         assertThat(mure("swarm", "client-certificate", "--renew", link).out()).contains("needs no renewal yet");
-        assertThat(mure("swarm", "client-certificate", "-q", "--renew", link)).isEqualTo(new Run(ExitCode.OK, "", ""));
+        assertThat(mure("swarm", "client-certificate", "-q", "--renew", link)).isEqualTo(new CliRun(ExitCode.OK, "", ""));
     }
 
     @Test
     void saysWhyItCannotRenew() throws Exception {
-        Path file = folder.resolve("notes");
+        Path file = directory.resolve("notes");
         assertThat(mure("swarm", "client-certificate", "--renew", file.toString()).err())
                 .isEqualTo("mure: can't renew " + file + ": no such file\n");
         Files.writeString(file, "hello");
@@ -142,8 +142,8 @@ class SwarmClientCertificateTest extends TestWithManager {
         manager.answer("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
                 .setCertificate(ByteString.copyFromUtf8("cert")).setRootCertificate(ByteString.copyFromUtf8("root"))
                 .build());
-        Path docker = folder.resolve("my certificates");
-        Run run = mure("swarm", "client-certificate", "--docker", docker.toString(), "alice");
+        Path docker = directory.resolve("my certificates");
+        CliRun run = mure("swarm", "client-certificate", "--docker", docker.toString(), "alice");
         assertThat(run.err()).isEmpty();
         assertThat(run.out().lines().map(String::strip)).contains(
                 "export DOCKER_HOST=tcp://manager1:7372 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH='" + docker + "'",
@@ -163,10 +163,10 @@ class SwarmClientCertificateTest extends TestWithManager {
     @Test
     void givesNothingForDockersClientWhereNoManagerWouldServeIt() {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
-        assertThat(mure("swarm", "client-certificate", "--docker", folder.resolve("alice").toString(), "alice").err())
+        assertThat(mure("swarm", "client-certificate", "--docker", directory.resolve("alice").toString(), "alice").err())
                 .startsWith("mure: this manager serves no other machines: start it with --http-port 7372");
         assertThat(manager.bodies("IssueClientCertificate")).isEmpty();
-        assertThat(folder.resolve("alice")).doesNotExist();
+        assertThat(directory.resolve("alice")).doesNotExist();
     }
 
     /** As the manual says: one after the other, or all of a file from which the key was cut off, since else they stumble over the key. */
@@ -209,7 +209,7 @@ class SwarmClientCertificateTest extends TestWithManager {
         manager.answer("RevokeClientCertificate",
                 RevokeClientCertificateResponse.newBuilder().setName("alice").build());
         assertThat(mure("swarm", "client-certificate", "--revoke", "0123"))
-                .isEqualTo(new Run(ExitCode.OK, "alice\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "alice\n", ""));
         assertThat(RevokeClientCertificateRequest.parseFrom(manager.bodies("RevokeClientCertificate").getFirst())
                 .getId()).isEqualTo("0123");
     }
@@ -219,7 +219,7 @@ class SwarmClientCertificateTest extends TestWithManager {
                 .setKeyDigest(ByteString.fromHex(digest + "ff"))
                 .setName(name)
                 .setRole(OperatorRole.OPERATOR_ROLE_READ_ONLY)
-                .setNotAfter(Timestamp.newBuilder().setSeconds(Samples.NOW.plusSeconds(seconds).getEpochSecond()));
+                .setNotAfter(Timestamp.newBuilder().setSeconds(SampleViews.NOW.plusSeconds(seconds).getEpochSecond()));
     }
 
     @Test

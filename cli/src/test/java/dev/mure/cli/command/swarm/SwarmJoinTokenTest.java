@@ -3,7 +3,7 @@ package dev.mure.cli.command.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.GetJoinTokenRequest;
@@ -28,7 +28,7 @@ class SwarmJoinTokenTest extends TestWithManager {
 
     @Test
     void printsTheCommandForAWorker() throws IOException {
-        assertThat(mure("swarm", "join-token", "worker")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("swarm", "join-token", "worker")).isEqualTo(new CliRun(ExitCode.OK, """
                 To add a worker to this swarm, run the following command:
 
                     mure agent --runtime docker --join 10.99.0.1:7370 --token MURETKN-1-d-s
@@ -40,7 +40,7 @@ class SwarmJoinTokenTest extends TestWithManager {
 
     @Test
     void printsTheCommandForAManagerAfterItRotatedTheToken() throws IOException {
-        assertThat(mure("swarm", "join-token", "--rotate", "manager")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("swarm", "join-token", "--rotate", "manager")).isEqualTo(new CliRun(ExitCode.OK, """
                 Successfully rotated manager join token.
 
                 To add a manager to this swarm, run the following command:
@@ -56,7 +56,7 @@ class SwarmJoinTokenTest extends TestWithManager {
     @Test
     void printsTheTokenAlone() {
         assertThat(mure("swarm", "join-token", "-q", "--rotate", "worker"))
-                .isEqualTo(new Run(ExitCode.OK, "MURETKN-1-d-s\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "MURETKN-1-d-s\n", ""));
     }
 
     @ParameterizedTest
@@ -65,7 +65,7 @@ class SwarmJoinTokenTest extends TestWithManager {
         "swarm join-token;missing argument: worker|manager"
     })
     void tellsWrongUsageInOneLine(String arguments, String message) {
-        Run run = mure(arguments.split(" "));
+        CliRun run = mure(arguments.split(" "));
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: " + message).endsWith("; see 'mure swarm join-token --help'\n");
         assertThat(manager.requests()).isEmpty();

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
-import dev.mure.cli.testing.Samples;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.AwaitedNode;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -26,7 +26,7 @@ class SwarmTest extends TestWithManager {
     }
 
     private static Timestamp secondsAgo(long seconds) {
-        return Timestamp.newBuilder().setSeconds(Samples.NOW.minusSeconds(seconds).getEpochSecond()).build();
+        return Timestamp.newBuilder().setSeconds(SampleViews.NOW.minusSeconds(seconds).getEpochSecond()).build();
     }
 
     @Test
@@ -37,7 +37,7 @@ class SwarmTest extends TestWithManager {
                 .addManagers(manager("m2").setLag(17))
                 .addManagers(manager("m3").setReachable(false).setSilentSince(secondsAgo(50)).setLag(300))
                 .build());
-        assertThat(mure("swarm", "status")).isEqualTo(new Run(ExitCode.OK, """
+        assertThat(mure("swarm", "status")).isEqualTo(new CliRun(ExitCode.OK, """
                 Cluster: c1
                 Leader:  m1 for 2 minutes, term 4
                 Quorum:  2 of 3 managers online, 2 needed: none more may fail
@@ -102,7 +102,7 @@ class SwarmTest extends TestWithManager {
     @Test
     void leaves() throws IOException {
         manager.answer("LeaveSwarm", LeaveSwarmResponse.getDefaultInstance());
-        assertThat(mure("swarm", "leave")).isEqualTo(new Run(ExitCode.OK, "Node left the swarm.\n", ""));
+        assertThat(mure("swarm", "leave")).isEqualTo(new CliRun(ExitCode.OK, "Node left the swarm.\n", ""));
         mure("swarm", "leave", "--force");
         assertThat(LeaveSwarmRequest.parseFrom(manager.bodies("LeaveSwarm").getFirst()).getForce()).isFalse();
         assertThat(LeaveSwarmRequest.parseFrom(manager.bodies("LeaveSwarm").getLast()).getForce()).isTrue();
@@ -110,7 +110,7 @@ class SwarmTest extends TestWithManager {
 
     @Test
     void leavesOnlyAManagerThatIsNamed() {
-        Run run = mure("--host", manager.address(), "--host", "http://127.0.0.1:1", "swarm", "leave");
+        CliRun run = mure("--host", manager.address(), "--host", "http://127.0.0.1:1", "swarm", "leave");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).contains("'swarm leave' is about one manager");
         assertThat(manager.requests()).isEmpty();

@@ -3,7 +3,7 @@ package dev.mure.cli.command.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GetUnlockKeyResponse;
 import dev.mure.v1.RequestId;
@@ -46,32 +46,32 @@ class SwarmUnlockTest extends TestWithManager {
     @Test
     void printsHowManagersAreUnlocked() {
         answerKey("MUREKEY-1-k");
-        assertThat(mure("swarm", "unlock-key")).isEqualTo(new Run(ExitCode.OK, HOW, ""));
-        assertThat(mure("swarm", "unlock-key", "-q")).isEqualTo(new Run(ExitCode.OK, "MUREKEY-1-k\n", ""));
+        assertThat(mure("swarm", "unlock-key")).isEqualTo(new CliRun(ExitCode.OK, HOW, ""));
+        assertThat(mure("swarm", "unlock-key", "-q")).isEqualTo(new CliRun(ExitCode.OK, "MUREKEY-1-k\n", ""));
     }
 
     @Test
     void rotatesTheKeyFirst() throws IOException {
         answerKey("MUREKEY-1-k");
         assertThat(mure("swarm", "unlock-key", "--rotate")).isEqualTo(
-                new Run(ExitCode.OK, "Successfully rotated manager unlock key.\n\n" + HOW, ""));
+                new CliRun(ExitCode.OK, "Successfully rotated manager unlock key.\n\n" + HOW, ""));
         assertThat(RotateUnlockKeyRequest.parseFrom(manager.bodies("RotateUnlockKey").getFirst())).isEqualTo(
                 RotateUnlockKeyRequest.newBuilder().setRequest(RequestId.newBuilder().setId("request-1")).build());
-        assertThat(mure("swarm", "unlock-key", "-q", "--rotate")).isEqualTo(new Run(ExitCode.OK, "MUREKEY-1-k\n", ""));
+        assertThat(mure("swarm", "unlock-key", "-q", "--rotate")).isEqualTo(new CliRun(ExitCode.OK, "MUREKEY-1-k\n", ""));
     }
 
     @Test
     void saysThatThereIsNone() {
         answerKey("");
         assertThat(mure("swarm", "unlock-key")).isEqualTo(
-                new Run(ExitCode.FAILURE, "", "mure: no unlock key is set\n"));
+                new CliRun(ExitCode.FAILURE, "", "mure: no unlock key is set\n"));
     }
 
     @Test
     void turnsAutolockOnAndShowsTheKey() throws IOException {
         answerKey("MUREKEY-1-k");
         answerAutolock(true);
-        assertThat(mure("swarm", "update", "--autolock")).isEqualTo(new Run(ExitCode.OK, "Swarm updated.\n" + HOW, ""));
+        assertThat(mure("swarm", "update", "--autolock")).isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n" + HOW, ""));
         assertThat(SetAutolockRequest.parseFrom(manager.bodies("SetAutolock").getFirst()).getEnabled()).isTrue();
     }
 
@@ -80,7 +80,7 @@ class SwarmUnlockTest extends TestWithManager {
         answerKey("MUREKEY-1-k");
         answerAutolock(true);
         assertThat(mure("swarm", "update", "--autolock=false"))
-                .isEqualTo(new Run(ExitCode.OK, "Swarm updated.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
         assertThat(SetAutolockRequest.parseFrom(manager.bodies("SetAutolock").getFirst()).getEnabled()).isFalse();
         assertThat(manager.bodies("GetUnlockKey")).isEmpty();
     }
@@ -90,20 +90,20 @@ class SwarmUnlockTest extends TestWithManager {
         answerKey("MUREKEY-1-k");
         answerAutolock(false);
         assertThat(mure("swarm", "update", "--autolock=true"))
-                .isEqualTo(new Run(ExitCode.OK, "Swarm updated.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
     }
 
     @Test
     void exchangesTheDataKey() throws IOException {
         assertThat(mure("swarm", "update", "--rotate-data-key"))
-                .isEqualTo(new Run(ExitCode.OK, "Swarm updated.\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
         assertThat(RotateDataKeyRequest.parseFrom(manager.bodies("RotateDataKey").getFirst()).getRequest().getId())
                 .isEqualTo("request-1");
     }
 
     @Test
     void anUpdateOfNothingIsWrongUsage() {
-        Run run = mure("swarm", "update");
+        CliRun run = mure("swarm", "update");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err())
                 .startsWith("mure: nothing to change: give --autolock, --cert-expiry, --rotate-data-key or");

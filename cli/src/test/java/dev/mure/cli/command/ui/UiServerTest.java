@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.FakeTime;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GetSwarmStatusResponse;
 import java.io.IOException;
@@ -36,8 +36,8 @@ class UiServerTest extends TestWithManager {
 
     @BeforeEach
     void start() throws IOException {
-        List<Endpoint> managers = List.of(new Endpoint.UnixSocket(folder.resolve("dead.sock")),
-                new Endpoint.UnixSocket(folder.resolve("mure.sock")));
+        List<Endpoint> managers = List.of(new Endpoint.UnixSocket(directory.resolve("dead.sock")),
+                new Endpoint.UnixSocket(directory.resolve("mure.sock")));
         server = UiServer.start(0, new ControlClient(managers, new FakeTime()), "shop", List.of("--context", "shop"));
         withKey = headersFor(server.address());
     }
@@ -65,7 +65,7 @@ class UiServerTest extends TestWithManager {
         }
     }
 
-    private static FakeManager.Answer saying(String text) {
+    private static StubHttpManager.Answer saying(String text) {
         return (out, _) -> out.write(text.getBytes(ISO_8859_1));
     }
 
@@ -106,7 +106,7 @@ class UiServerTest extends TestWithManager {
                 saying("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n{\"index\":\"7\"}"));
         assertThat(ask(LIST, withKey + "\r\nOrigin: http://127.0.0.1\r\nCookie: a=b", "{\"names\":[\"web\"]}"))
                 .startsWith("HTTP/1.1 200").endsWith("{\"index\":\"7\"}");
-        FakeManager.Request request = manager.requests().getFirst();
+        StubHttpManager.Request request = manager.requests().getFirst();
         assertThat(request.body().toStringUtf8()).isEqualTo("{\"names\":[\"web\"]}");
         assertThat(request.headers().keySet()).map(name -> name.toLowerCase(Locale.ROOT))
                 .doesNotContain("origin", "cookie", "mure-key");
@@ -114,8 +114,8 @@ class UiServerTest extends TestWithManager {
 
     @Test
     void tellsWhatALivingManagerSaidAndNotThatAnotherIsDead() throws IOException {
-        manager.answer("ListServices", FakeManager.quorumLost("2 of 3 managers are unreachable"));
-        manager.answer("WatchEvents", FakeManager.quorumLost("2 of 3 managers are unreachable"));
+        manager.answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+        manager.answer("WatchEvents", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         String said = "{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\"}";
         assertThat(ask(LIST, withKey, "{}")).startsWith("HTTP/1.1 503").endsWith(said);
         assertThat(ask(WATCH, withKey, MESSAGE)).endsWith(said);
@@ -147,7 +147,7 @@ class UiServerTest extends TestWithManager {
     @Test
     void saysThatItsPortIsTaken() {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
-        Run run = mure("ui", "--no-open", "--port", Integer.toString(server.port()));
+        CliRun run = mure("ui", "--no-open", "--port", Integer.toString(server.port()));
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).contains("can't listen on 127.0.0.1:" + server.port(), "--port").hasLineCount(1);
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeManager;
-import dev.mure.cli.testing.Run;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
 import dev.mure.v1.Label;
 import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.NamedObject;
@@ -30,11 +30,11 @@ class VolumeCommandsTest {
     private static final VolumeNode DELETING = VolumeNode.newBuilder().setId("a1").setName("n1")
             .setState(NodeState.NODE_STATE_READY).setDeleting(true).setError("volume is in use").build();
 
-    private FakeManager manager;
+    private StubHttpManager manager;
 
     @BeforeEach
     void start() throws IOException {
-        manager = FakeManager.onTcp();
+        manager = StubHttpManager.onTcp();
         manager.answer("ListVolumes", ListVolumesResponse.newBuilder()
                 .addVolumes(volume("dbdata").addNodes(READY).addNodes(DOWN))
                 .addVolumes(volume("old").addNodes(DELETING))
@@ -56,7 +56,7 @@ class VolumeCommandsTest {
 
     @Test
     void listsARowForEachNode() {
-        assertThat(Run.of(manager, "volume", "ls").out()).isEqualTo("""
+        assertThat(CliRun.of(manager, "volume", "ls").out()).isEqualTo("""
                 DRIVER    VOLUME NAME   NODE      USED BY       STATUS
                 local     dbdata        n1        db.1         \s
                 local     dbdata        n2        db.2, job.1   node is down
@@ -69,13 +69,13 @@ class VolumeCommandsTest {
         "-q -f label=for=old | old", "-q -f name=bda | dbdata", "-q -f driver=nfs | ''",
         "-f node=n2 --format {{.Name}}@{{.Node}} | dbdata@n2"})
     void showsOnlyWhatIsAskedFor(String flags, String lines) {
-        assertThat(Run.of(manager, ("volume ls " + flags).split(" ")).out().strip().replace("\n", ","))
+        assertThat(CliRun.of(manager, ("volume ls " + flags).split(" ")).out().strip().replace("\n", ","))
                 .isEqualTo(lines);
     }
 
     @Test
     void inspectsAsDockerDoes() {
-        Run run = Run.of(manager, "volume", "inspect", "dbdata", "none", "--format", "json");
+        CliRun run = CliRun.of(manager, "volume", "inspect", "dbdata", "none", "--format", "json");
         assertThat(run.out()).isEqualTo("[{\"CreatedAt\":\"2023-11-14T22:13:20Z\",\"Driver\":\"local\","
                 + "\"Labels\":{\"for\":\"dbdata\"},\"Name\":\"dbdata\",\"Options\":{},\"Scope\":\"local\",\"Nodes\":["
                 + "{\"ID\":\"a1\",\"Hostname\":\"n1\",\"State\":\"ready\",\"UsedBy\":[\"db.1\"]},"
@@ -88,21 +88,21 @@ class VolumeCommandsTest {
     @Test
     void namesTheNodesThatDeleteItLater() {
         manager.answer("RemoveVolume", RemoveVolumeResponse.newBuilder().addAwaitedNodes("n2").build());
-        assertThat(Run.of(manager, "volume", "rm", "dbdata"))
-                .isEqualTo(new Run(ExitCode.OK, "dbdata\n", "mure: dbdata is left on n2 until that is back: down\n"));
+        assertThat(CliRun.of(manager, "volume", "rm", "dbdata"))
+                .isEqualTo(new CliRun(ExitCode.OK, "dbdata\n", "mure: dbdata is left on n2 until that is back: down\n"));
     }
 
     @Test
     void forceTakesAMissingOneForRemoved() {
         manager.refuse("RemoveVolume", 404, "not_found", "no such volume: x");
-        assertThat(Run.of(manager, "volume", "rm", "x"))
-                .isEqualTo(new Run(ExitCode.FAILURE, "", "mure: no such volume: x\n"));
-        assertThat(Run.of(manager, "volume", "rm", "-f", "x")).isEqualTo(new Run(ExitCode.OK, "", ""));
+        assertThat(CliRun.of(manager, "volume", "rm", "x"))
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: no such volume: x\n"));
+        assertThat(CliRun.of(manager, "volume", "rm", "-f", "x")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
     }
 
     @Test
     void releases() {
         manager.answer("ReleaseVolume", ReleaseVolumeResponse.getDefaultInstance());
-        assertThat(Run.of(manager, "volume", "release", "dbdata")).isEqualTo(new Run(ExitCode.OK, "dbdata\n", ""));
+        assertThat(CliRun.of(manager, "volume", "release", "dbdata")).isEqualTo(new CliRun(ExitCode.OK, "dbdata\n", ""));
     }
 }

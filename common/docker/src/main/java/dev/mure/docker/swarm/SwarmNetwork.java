@@ -1,6 +1,6 @@
 package dev.mure.docker.swarm;
 
-import dev.mure.docker.Fields;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.v1.Label;
 import dev.mure.v1.Network;
@@ -12,8 +12,8 @@ public record SwarmNetwork(String name, String driver, List<Label> labels, Netwo
     /** Swarm notes these for itself. */
     private static final String OF_OVERLAY = "com.docker.network.driver.overlay.";
 
-    public static SwarmNetwork of(Fields json) throws InvalidFieldException {
-        List<Fields> ranges = json.object("IPAM").objects("Config");
+    public static SwarmNetwork of(JsonObjectReader json) throws InvalidFieldException {
+        List<JsonObjectReader> ranges = json.object("IPAM").objects("Config");
         Network network = Network.newBuilder()
                 .setSubnet(ranges.isEmpty() ? "" : ranges.getFirst().text("Subnet"))
                 .setInternal(json.isTrue("Internal"))

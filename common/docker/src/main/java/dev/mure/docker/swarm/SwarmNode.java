@@ -1,6 +1,6 @@
 package dev.mure.docker.swarm;
 
-import dev.mure.docker.Fields;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.v1.Label;
 import java.util.List;
@@ -13,8 +13,8 @@ import java.util.List;
 public record SwarmNode(String id, String hostname, boolean ready, String availability, List<Label> labels,
         List<Label> engineLabels) {
 
-    public static SwarmNode of(Fields node) throws InvalidFieldException {
-        Fields description = node.object("Description");
+    public static SwarmNode of(JsonObjectReader node) throws InvalidFieldException {
+        JsonObjectReader description = node.object("Description");
         return new SwarmNode(node.text("ID"), description.text("Hostname"),
                 node.object("Status").text("State").equals("ready"), node.object("Spec").text("Availability"),
                 node.object("Spec").labels("Labels"), description.object("Engine").labels("Labels"));

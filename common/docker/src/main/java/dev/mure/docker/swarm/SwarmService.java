@@ -2,7 +2,7 @@ package dev.mure.docker.swarm;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import dev.mure.docker.Fields;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.SpecReader;
 import dev.mure.v1.ServiceSpec;
@@ -33,15 +33,15 @@ public final class SwarmService {
     private final boolean returning;
     private final List<String> nodeIds;
 
-    public SwarmService(Fields service) throws InvalidFieldException {
-        Fields spec = service.object("Spec");
+    public SwarmService(JsonObjectReader service) throws InvalidFieldException {
+        JsonObjectReader spec = service.object("Spec");
         id = service.text("ID");
         version = service.object("Version").number("Index");
         updateState = service.object("UpdateStatus").text("State");
         present = SpecReader.service(spec.json()).spec();
         original = spec.json().deepCopy();
         parked = spec.object("Labels").has(LABEL);
-        Fields note = SwarmAnswers.named(LABEL, spec.object("Labels").text(LABEL)).object(LABEL);
+        JsonObjectReader note = SwarmResponses.named(LABEL, spec.object("Labels").text(LABEL)).object(LABEL);
         returning = note.isTrue("Returning");
         nodeIds = Stream.of(note.text("Nodes").split(",")).filter(node -> !node.isEmpty()).toList();
         if (parked) {
@@ -52,7 +52,7 @@ public final class SwarmService {
         read = SpecReader.service(original);
     }
 
-    private void putBack(Fields note) throws InvalidFieldException {
+    private void putBack(JsonObjectReader note) throws InvalidFieldException {
         if (!note.has("Mode")) {
             throw new InvalidFieldException("label " + LABEL + " of service " + present.getName(),
                     "what 'mure import' wrote");
@@ -64,14 +64,14 @@ public final class SwarmService {
     }
 
     /** Clients know the ports that Swarm chose, so they stay, in Mure and on the way back. */
-    private void number(List<Fields> published) throws InvalidFieldException {
-        List<Fields> ports = new Fields(original).object("EndpointSpec").objects("Ports");
+    private void number(List<JsonObjectReader> published) throws InvalidFieldException {
+        List<JsonObjectReader> ports = new JsonObjectReader(original).object("EndpointSpec").objects("Ports");
         Set<String> taken = new HashSet<>();
-        for (Fields port : ports) {
+        for (JsonObjectReader port : ports) {
             taken.add(key(port, "PublishedPort"));
         }
-        for (Fields port : ports) {
-            for (Fields chosen : published) {
+        for (JsonObjectReader port : ports) {
+            for (JsonObjectReader chosen : published) {
                 if (port.number("PublishedPort") == 0 && key(port, "TargetPort").equals(key(chosen, "TargetPort"))
                         && taken.add(key(chosen, "PublishedPort"))) {
                     port.json().addProperty("PublishedPort", chosen.number("PublishedPort"));
@@ -80,7 +80,7 @@ public final class SwarmService {
         }
     }
 
-    private static String key(Fields port, String number) throws InvalidFieldException {
+    private static String key(JsonObjectReader port, String number) throws InvalidFieldException {
         return port.number(number) + "/" + port.text("Protocol") + "/" + port.text("PublishMode");
     }
 

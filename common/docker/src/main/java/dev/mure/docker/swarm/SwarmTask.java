@@ -1,6 +1,6 @@
 package dev.mure.docker.swarm;
 
-import dev.mure.docker.Fields;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
 import java.util.Set;
 
@@ -14,8 +14,8 @@ public record SwarmTask(String serviceId, long slot, String nodeId, String state
 
     private static final Set<String> ENDED = Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
 
-    public static SwarmTask of(Fields task) throws InvalidFieldException {
-        Fields status = task.object("Status");
+    public static SwarmTask of(JsonObjectReader task) throws InvalidFieldException {
+        JsonObjectReader status = task.object("Status");
         return new SwarmTask(task.text("ServiceID"), task.number("Slot"), task.text("NodeID"), status.text("State"),
                 task.text("DesiredState"), status.text("Err"));
     }

@@ -1,6 +1,6 @@
 package dev.mure.docker.swarm;
 
-import dev.mure.docker.Fields;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.StackLabel;
 import java.util.ArrayList;
@@ -19,14 +19,14 @@ public record UnreadableService(String name, String stack, List<String> networks
      *
      * @throws InvalidFieldException the cause, if the service is parked: it must not be forgotten halfway
      */
-    public static UnreadableService of(Fields service, InvalidFieldException cause) throws InvalidFieldException {
-        Fields spec = service.object("Spec");
+    public static UnreadableService of(JsonObjectReader service, InvalidFieldException cause) throws InvalidFieldException {
+        JsonObjectReader spec = service.object("Spec");
         if (spec.object("Labels").has(SwarmService.LABEL)) {
             throw cause;
         }
         List<String> networks = new ArrayList<>();
-        for (Fields holder : List.of(spec.object("TaskTemplate"), spec)) {
-            for (Fields network : holder.objects("Networks")) {
+        for (JsonObjectReader holder : List.of(spec.object("TaskTemplate"), spec)) {
+            for (JsonObjectReader network : holder.objects("Networks")) {
                 networks.add(network.text("Target"));
             }
         }

@@ -1,6 +1,6 @@
 package dev.mure.node.docker;
 
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -18,8 +18,8 @@ public record OverlayDescription(String id, String name, Instant created, Pool p
     /** The network's addresses. All but the subnet are empty unless a client sent them. */
     public record Pool(String subnet, String ipRange, String gateway, Map<String, Object> auxiliaryAddresses) {
 
-        private Document toDocument() {
-            Document pool = new Document().put("Subnet", subnet);
+        private TemplateObject toDocument() {
+            TemplateObject pool = new TemplateObject().put("Subnet", subnet);
             if (!ipRange.isEmpty()) {
                 pool.put("IPRange", ipRange);
             }
@@ -33,8 +33,8 @@ public record OverlayDescription(String id, String name, Instant created, Pool p
         }
     }
 
-    public Document toDocument() {
-        return new Document()
+    public TemplateObject toDocument() {
+        return new TemplateObject()
                 .put("Name", name)
                 .put("Id", id)
                 .put("Created", DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(created.atOffset(ZoneOffset.UTC)))
@@ -42,12 +42,12 @@ public record OverlayDescription(String id, String name, Instant created, Pool p
                 .put("Driver", DRIVER)
                 .put("EnableIPv4", true)
                 .put("EnableIPv6", false)
-                .put("IPAM", new Document().put("Driver", "default").put("Options", null)
+                .put("IPAM", new TemplateObject().put("Driver", "default").put("Options", null)
                         .put("Config", new ArrayList<Object>(List.of(pool.toDocument()))))
                 .put("Internal", internal)
                 .put("Attachable", attachable)
                 .put("Ingress", false)
-                .put("ConfigFrom", new Document().put("Network", ""))
+                .put("ConfigFrom", new TemplateObject().put("Network", ""))
                 .put("ConfigOnly", false)
                 .put("Containers", null)
                 .put("Options", options)

@@ -46,8 +46,8 @@ final class CredentialHelper {
      */
     static Optional<CredentialHelper> find(String name, Map<String, String> environment, Duration limit) {
         return Stream.of(environment.getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                .filter(folder -> !folder.isEmpty() && name.indexOf('/') < 0)
-                .map(folder -> Path.of(folder, PREFIX + name))
+                .filter(directory -> !directory.isEmpty() && name.indexOf('/') < 0)
+                .map(directory -> Path.of(directory, PREFIX + name))
                 .filter(Files::isExecutable)
                 .findFirst()
                 .map(program -> new CredentialHelper(program, environment, limit));

@@ -25,7 +25,7 @@ public final class DockerLogins {
     private static final String HOME = "HOME";
     private static final String PATH = "PATH";
     /** Where a shell would look that a service manager does not, too. */
-    private static final String USUAL_FOLDERS =
+    private static final String USUAL_DIRECTORIES =
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin";
 
     private final Path file;
@@ -39,8 +39,8 @@ public final class DockerLogins {
      * @param inVariable what has the same form and goes first; empty if there is nothing
      * @param helperEnvironment {@code HOME} and {@code PATH} of the credential helpers, which look for their data and for other programs there
      */
-    DockerLogins(Path folder, String inVariable, Map<String, String> helperEnvironment, Duration helperLimit) {
-        this.file = folder.resolve("config.json");
+    DockerLogins(Path directory, String inVariable, Map<String, String> helperEnvironment, Duration helperLimit) {
+        this.file = directory.resolve("config.json");
         this.inVariable = inVariable;
         this.helperEnvironment = Map.copyOf(helperEnvironment);
         this.helperLimit = helperLimit;
@@ -51,10 +51,10 @@ public final class DockerLogins {
         String given = environment.getOrDefault(HOME, "");
         String home = given.isEmpty() ? System.getProperty("user.home", "/") : given;
         String chosen = environment.getOrDefault("DOCKER_CONFIG", "");
-        String folders = environment.getOrDefault(PATH, "");
+        String directories = environment.getOrDefault(PATH, "");
         return new DockerLogins(chosen.isEmpty() ? Path.of(home, ".docker") : Path.of(chosen),
                 environment.getOrDefault(VARIABLE, ""),
-                Map.of(HOME, home, PATH, folders.isEmpty() ? USUAL_FOLDERS : folders + ":" + USUAL_FOLDERS),
+                Map.of(HOME, home, PATH, directories.isEmpty() ? USUAL_DIRECTORIES : directories + ":" + USUAL_DIRECTORIES),
                 HELPER_LIMIT);
     }
 

@@ -8,25 +8,25 @@ import org.jspecify.annotations.Nullable;
 /** Something in an action of a template that has a value. */
 interface Expression {
 
-    @Nullable Object value(Scope scope);
+    @Nullable Object value(TemplateScope scope);
 
     record Literal(@Nullable Object constant) implements Expression {
         @Override
-        public @Nullable Object value(Scope scope) {
+        public @Nullable Object value(TemplateScope scope) {
             return constant;
         }
     }
 
     record Dot() implements Expression {
         @Override
-        public @Nullable Object value(Scope scope) {
+        public @Nullable Object value(TemplateScope scope) {
             return scope.dot();
         }
     }
 
     record Variable(String name) implements Expression {
         @Override
-        public @Nullable Object value(Scope scope) {
+        public @Nullable Object value(TemplateScope scope) {
             return scope.variable(name);
         }
     }
@@ -34,9 +34,9 @@ interface Expression {
     /** Of an object it must be known; a label that is missing has no value. */
     record Field(Expression of, String name) implements Expression {
         @Override
-        public @Nullable Object value(Scope scope) {
+        public @Nullable Object value(TemplateScope scope) {
             Object owner = of.value(scope);
-            if (owner instanceof Document document) {
+            if (owner instanceof TemplateObject document) {
                 return document.get(name);
             }
             if (owner == null) {
@@ -45,20 +45,20 @@ interface Expression {
             if (owner instanceof Map<?, ?> map) {
                 return map.get(name);
             }
-            throw new IllegalArgumentException("no field ." + name + " in \"" + Values.show(owner) + "\"");
+            throw new IllegalArgumentException("no field ." + name + " in \"" + TemplateValues.show(owner) + "\"");
         }
     }
 
     record Call(String function, List<Expression> arguments) implements Expression {
         @Override
-        public @Nullable Object value(Scope scope) {
+        public @Nullable Object value(TemplateScope scope) {
             boolean or = function.equals("or");
             boolean stops = or || function.equals("and");
             List<@Nullable Object> values = new ArrayList<>();
             for (Expression argument : arguments) {
                 Object value = argument.value(scope);
                 values.add(value);
-                if (stops && Values.isTrue(value) == or) {
+                if (stops && TemplateValues.isTrue(value) == or) {
                     return value;
                 }
             }

@@ -81,16 +81,16 @@ final class Printf {
             throw new IllegalArgumentException("'printf' needs more arguments");
         }
         Object argument = arguments.get(next++);
-        BigDecimal number = Values.number(argument);
+        BigDecimal number = TemplateValues.number(argument);
         if (number == null && (verb == 'd' || verb == 'f')) {
             throw new IllegalArgumentException(
-                    "'printf' needs a number for %" + verb + ", not " + Values.show(argument));
+                    "'printf' needs a number for %" + verb + ", not " + TemplateValues.show(argument));
         }
         return switch (verb) {
             case 'd' -> String.valueOf(number == null ? "" : number.toBigInteger());
             case 'f' -> number == null ? "" : number.setScale(decimals, RoundingMode.HALF_EVEN).toPlainString();
-            case 'q' -> Json.compact(Values.show(argument));
-            default -> Values.show(argument);
+            case 'q' -> JsonTreeWriter.compact(TemplateValues.show(argument));
+            default -> TemplateValues.show(argument);
         };
     }
 }

@@ -21,7 +21,7 @@ public final class TaskTemplate {
     private static final String SECRET = "secret";
     private static final String CONFIG = "config";
     private static final String JOIN = "join";
-    private static final Document SHAPE =
+    private static final TemplateObject SHAPE =
             new Task("", "", Map.of(), new Node("", "", "", ""), "", "", 0).document();
     /** Other braces are text: many programs have templates of their own. */
     private static final Pattern SAYS_OF_ITS_TASK =
@@ -30,9 +30,9 @@ public final class TaskTemplate {
     /** The node of a task. */
     public record Node(String id, String hostname, String os, String architecture) {
 
-        private Document document() {
-            return new Document().put("ID", id).put("Hostname", hostname)
-                    .put("Platform", new Document().put("Architecture", architecture).put("OS", os));
+        private TemplateObject document() {
+            return new TemplateObject().put("ID", id).put("Hostname", hostname)
+                    .put("Platform", new TemplateObject().put("Architecture", architecture).put("OS", os));
         }
     }
 
@@ -40,12 +40,12 @@ public final class TaskTemplate {
     public record Task(String serviceId, String serviceName, Map<String, String> serviceLabels, Node node, String id,
             String name, long slot) {
 
-        private Document document() {
-            return new Document()
-                    .put("Service", new Document().put("ID", serviceId).put("Name", serviceName)
+        private TemplateObject document() {
+            return new TemplateObject()
+                    .put("Service", new TemplateObject().put("ID", serviceId).put("Name", serviceName)
                             .put("Labels", new Labels(serviceLabels)))
                     .put("Node", node.document())
-                    .put("Task", new Document().put("ID", id).put("Name", name).put("Slot", slot));
+                    .put("Task", new TemplateObject().put("ID", id).put("Name", name).put("Slot", slot));
         }
     }
 
@@ -106,7 +106,7 @@ public final class TaskTemplate {
     /**
      * Reads the content of a secret or config.
      *
-     * @throws TemplateFault if it can't be filled in for any task
+     * @throws TemplateException if it can't be filled in for any task
      */
     public static TaskTemplate parse(String source) {
         return new TaskTemplate(source, Set.of(ENV, SECRET, CONFIG, JOIN));
@@ -120,7 +120,7 @@ public final class TaskTemplate {
     /**
      * Fills in a value of a spec.
      *
-     * @throws TemplateFault if that can't be done for any task
+     * @throws TemplateException if that can't be done for any task
      * @throws Unfillable if the task lacks what it asks for
      */
     public static String fillInValue(String value, Task task) {

@@ -8,16 +8,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Go's templates: fields, variables, {@code if}, {@code with}, {@code range}, pipes, and the functions of {@link Functions}.
+ * Go's templates: fields, variables, {@code if}, {@code with}, {@code range}, pipes, and the functions of {@link TemplateFunctions}.
  */
 public final class Template {
     private static final int MAX_DEPTH = 100;
 
     private final String source;
-    private final List<Part> parts;
+    private final List<TemplateNode> parts;
     private final Set<String> moreFunctions;
     /** Null if anything may be filled in. */
-    private final @Nullable Document shape;
+    private final @Nullable TemplateObject shape;
     private final boolean escapes;
     private int at;
     /** Where the last action began. */
@@ -29,7 +29,7 @@ public final class Template {
     /** The action that ended the last block: {@code else …} or {@code end}; empty at the end of the source. */
     private String terminator = "";
 
-    private Template(String source, @Nullable Document shape, Set<String> moreFunctions, boolean escapes) {
+    private Template(String source, @Nullable TemplateObject shape, Set<String> moreFunctions, boolean escapes) {
         this.source = source;
         this.shape = shape;
         this.moreFunctions = moreFunctions;
@@ -40,7 +40,7 @@ public final class Template {
     /**
      * Reads a template that was given to {@code --format}. As Docker does, {@code \t} and {@code \n} in it stand for a tab and a line end.
      *
-     * @throws TemplateFault with a line that says what is wrong
+     * @throws TemplateException with a line that says what is wrong
      */
     public static Template parse(String source) {
         return new Template(source, null, Set.of(), true);
@@ -51,7 +51,7 @@ public final class Template {
      *
      * @param shape any object with the same fields
      */
-    public static Template parse(String source, Document shape) {
+    public static Template parse(String source, TemplateObject shape) {
         return new Template(source, shape, Set.of(), true);
     }
 
@@ -60,9 +60,9 @@ public final class Template {
      *
      * @param shape any object with the fields of what will be filled in
      * @param functions the names of those that it has beside the usual ones
-     * @throws TemplateFault with a line that says what is wrong
+     * @throws TemplateException with a line that says what is wrong
      */
-    static Template parseText(String source, Document shape, Set<String> functions) {
+    static Template parseText(String source, TemplateObject shape, Set<String> functions) {
         return new Template(source, shape, functions, false);
     }
 
@@ -77,25 +77,25 @@ public final class Template {
 
     String render(Object data, Map<String, Function<List<String>, String>> functions) {
         StringBuilder text = new StringBuilder();
-        Part.writeAll(parts, Scope.of(data, functions), text);
+        TemplateNode.writeAll(parts, TemplateScope.of(data, functions), text);
         return text.toString();
     }
 
-    private List<Part> parts() {
+    private List<TemplateNode> parts() {
         try {
-            List<Part> whole = block();
+            List<TemplateNode> whole = block();
             if (!terminator.isEmpty()) {
                 throw new IllegalArgumentException("'{{" + terminator + "}}' without an if, with or range before it");
             }
             return whole;
         } catch (IllegalArgumentException e) {
             long line = 1 + source.substring(0, lastAction).chars().filter(character -> character == '\n').count();
-            throw new TemplateFault(String.valueOf(e.getMessage()), line, e);
+            throw new TemplateException(String.valueOf(e.getMessage()), line, e);
         }
     }
 
-    private List<Part> block() {
-        List<Part> block = new ArrayList<>();
+    private List<TemplateNode> block() {
+        List<TemplateNode> block = new ArrayList<>();
         while (true) {
             int open = source.indexOf("{{", at);
             boolean trims = open >= 0 && source.startsWith("{{- ", open);
@@ -111,7 +111,7 @@ public final class Template {
             trimsNext = inner.endsWith(" -");
             inner = trimsNext ? inner.substring(0, inner.length() - 1) : inner;
             at = close + 2;
-            Action reader = new Action(inner, moreFunctions);
+            ActionParser reader = new ActionParser(inner, moreFunctions);
             if (reader.take("else") || reader.take("end")) {
                 terminator = inner.strip();
                 return block;
@@ -123,21 +123,21 @@ public final class Template {
         }
     }
 
-    private void addText(List<Part> block, String text, boolean trims) {
+    private void addText(List<TemplateNode> block, String text, boolean trims) {
         String left = trimsNext ? text.stripLeading() : text;
         String both = trims ? left.stripTrailing() : left;
         if (!both.isEmpty()) {
-            block.add(new Part.Text(escapes ? both.replace("\\t", "\t").replace("\\n", "\n") : both));
+            block.add(new TemplateNode.Text(escapes ? both.replace("\\t", "\t").replace("\\n", "\n") : both));
         }
     }
 
-    private void note(Action read) {
+    private void note(ActionParser read) {
         if (otherDots == 0 && shape != null) {
             read.fieldsOfDot().forEach(shape::require);
         }
     }
 
-    private Part part(Action action) {
+    private TemplateNode part(ActionParser action) {
         if (action.take("if")) {
             return choice("if", action);
         }
@@ -149,37 +149,37 @@ public final class Template {
         }
         String variable = action.assigned();
         if (variable.isEmpty()) {
-            return new Part.Print(action.last());
+            return new TemplateNode.Print(action.last());
         }
         boolean declares = action.take(":=");
         if (!declares && !action.take("=")) {
             throw new IllegalArgumentException("after " + variable + " comes := or =");
         }
-        return new Part.Assignment(variable, declares, action.last());
+        return new TemplateNode.Assignment(variable, declares, action.last());
     }
 
-    private Part choice(String keyword, Action action) {
+    private TemplateNode choice(String keyword, ActionParser action) {
         String variable = variable(action);
         Expression condition = action.last();
-        List<Part> then = keyword.equals("with") ? innerWithOtherDot(keyword) : inner(keyword);
-        return new Part.Choice(variable, condition, keyword.equals("with"), then, otherwise(keyword));
+        List<TemplateNode> then = keyword.equals("with") ? innerWithOtherDot(keyword) : inner(keyword);
+        return new TemplateNode.Choice(variable, condition, keyword.equals("with"), then, otherwise(keyword));
     }
 
-    private Part range(Action action) {
+    private TemplateNode range(ActionParser action) {
         String first = action.assigned();
         String second = action.take(",") ? action.assigned() : "";
         if (!first.isEmpty() && !action.take(":=")) {
             throw new IllegalArgumentException("after the variables of 'range' comes :=");
         }
         Expression all = action.last();
-        List<Part> each = innerWithOtherDot("range");
-        List<Part> otherwise = otherwise("range");
+        List<TemplateNode> each = innerWithOtherDot("range");
+        List<TemplateNode> otherwise = otherwise("range");
         return second.isEmpty()
-                ? new Part.Range("", first, all, each, otherwise)
-                : new Part.Range(first, second, all, each, otherwise);
+                ? new TemplateNode.Range("", first, all, each, otherwise)
+                : new TemplateNode.Range(first, second, all, each, otherwise);
     }
 
-    private static String variable(Action action) {
+    private static String variable(ActionParser action) {
         String variable = action.assigned();
         if (!variable.isEmpty() && !action.take(":=")) {
             throw new IllegalArgumentException("after " + variable + " comes :=");
@@ -187,18 +187,18 @@ public final class Template {
         return variable;
     }
 
-    private List<Part> innerWithOtherDot(String keyword) {
+    private List<TemplateNode> innerWithOtherDot(String keyword) {
         otherDots++;
-        List<Part> inner = inner(keyword);
+        List<TemplateNode> inner = inner(keyword);
         otherDots--;
         return inner;
     }
 
-    private List<Part> inner(String keyword) {
+    private List<TemplateNode> inner(String keyword) {
         if (++depth > MAX_DEPTH) {
             throw new IllegalArgumentException("too many blocks in each other");
         }
-        List<Part> inner = block();
+        List<TemplateNode> inner = block();
         depth--;
         if (terminator.isEmpty()) {
             throw new IllegalArgumentException("'" + keyword + "' without '{{end}}'");
@@ -207,8 +207,8 @@ public final class Template {
     }
 
     /** What stands behind {@code else}, up to the end of the block; nothing if there is none. */
-    private List<Part> otherwise(String keyword) {
-        Action end = new Action(terminator, moreFunctions);
+    private List<TemplateNode> otherwise(String keyword) {
+        ActionParser end = new ActionParser(terminator, moreFunctions);
         if (end.take("end")) {
             end.end();
             return List.of();
@@ -216,13 +216,13 @@ public final class Template {
         end.take("else");
         if (end.take("if")) {
             depth++;
-            Part next = choice("if", end);
+            TemplateNode next = choice("if", end);
             depth--;
             note(end);
             return List.of(next);
         }
         end.end();
-        List<Part> otherwise = inner(keyword);
+        List<TemplateNode> otherwise = inner(keyword);
         if (!terminator.equals("end")) {
             throw new IllegalArgumentException("'" + keyword + "' has more than one else");
         }

@@ -28,7 +28,7 @@ class DockerLoginsTest {
     private static final StoredLogin ME = new StoredLogin("me", "pass", "");
 
     @TempDir
-    private Path folder;
+    private Path directory;
     private DockerLogins logins;
 
     @BeforeEach
@@ -37,8 +37,8 @@ class DockerLoginsTest {
     }
 
     private DockerLogins with(String variable, Duration helperLimit) {
-        return new DockerLogins(folder, variable,
-                Map.of("HOME", "/home/me", "PATH", "/nonexistent:" + folder + ":" + System.getenv("PATH")),
+        return new DockerLogins(directory, variable,
+                Map.of("HOME", "/home/me", "PATH", "/nonexistent:" + directory + ":" + System.getenv("PATH")),
                 helperLimit);
     }
 
@@ -83,9 +83,9 @@ class DockerLoginsTest {
     @Test
     void readsWhatEditorsSave() throws Exception {
         String text = "{\r\n\"auths\": {\"" + HOST + "\": {\"auth\": \"" + AUTH + "\"}}}\r\n";
-        Files.write(folder.resolve("config.json"), ("\uFEFF" + text).getBytes(StandardCharsets.UTF_8));
+        Files.write(directory.resolve("config.json"), ("\uFEFF" + text).getBytes(StandardCharsets.UTF_8));
         assertThat(logins.find(HOST)).contains(ME);
-        Files.write(folder.resolve("config.json"), ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE));
+        Files.write(directory.resolve("config.json"), ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE));
         assertThat(logins.find(HOST)).contains(ME);
     }
 
@@ -109,7 +109,7 @@ class DockerLoginsTest {
     void saysWhatIsWrongWithAFile(String file, String expected) throws IOException {
         save(file);
         assertThatIOException().isThrownBy(() -> logins.find(HOST))
-                .withMessageStartingWith(folder.resolve("config.json") + ": ")
+                .withMessageStartingWith(directory.resolve("config.json") + ": ")
                 .withMessageContaining(expected)
                 .satisfies(failure -> assertThat(failure.getMessage()).doesNotContain("secret", "c2VjcmV0")
                         .doesNotContain("\n"));
@@ -182,7 +182,7 @@ class DockerLoginsTest {
                 + " && echo \"{\\\"Username\\\":\\\"me\\\",\\\"Secret\\\":\\\"pass\\\"}\"");
         save("{'credsStore': 'all'}");
         DockerLogins ofService =
-                DockerLogins.of(Map.of("DOCKER_CONFIG", folder.toString(), "PATH", folder.toString()));
+                DockerLogins.of(Map.of("DOCKER_CONFIG", directory.toString(), "PATH", directory.toString()));
         assertThat(ofService.find(HOST)).contains(ME);
     }
 
@@ -196,13 +196,13 @@ class DockerLoginsTest {
     }
 
     @Test
-    void theFolderIsThatOfTheUsersEnvironment() throws Exception {
-        Path home = Files.createDirectories(folder.resolve("home/.docker"));
+    void theDirectoryIsThatOfTheUsersEnvironment() throws Exception {
+        Path home = Files.createDirectories(directory.resolve("home/.docker"));
         Files.writeString(home.resolve("config.json"), "{\"auths\":{\"" + HOST + "\":{\"auth\":\"" + AUTH + "\"}}}");
         save("{}");
-        assertThat(DockerLogins.of(Map.of("HOME", folder.resolve("home").toString())).find(HOST)).contains(ME);
-        assertThat(DockerLogins.of(Map.of("HOME", folder.resolve("home").toString(), "DOCKER_CONFIG",
-                folder.toString())).find(HOST)).isEmpty();
+        assertThat(DockerLogins.of(Map.of("HOME", directory.resolve("home").toString())).find(HOST)).contains(ME);
+        assertThat(DockerLogins.of(Map.of("HOME", directory.resolve("home").toString(), "DOCKER_CONFIG",
+                directory.toString())).find(HOST)).isEmpty();
     }
 
     @Test
@@ -220,11 +220,11 @@ class DockerLoginsTest {
     }
 
     private void save(String json) throws IOException {
-        Files.writeString(folder.resolve("config.json"), json.replace('\'', '"'));
+        Files.writeString(directory.resolve("config.json"), json.replace('\'', '"'));
     }
 
     private void helper(String name, String script) throws IOException {
-        Path program = folder.resolve("docker-credential-" + name);
+        Path program = directory.resolve("docker-credential-" + name);
         Files.writeString(program, "#!/bin/sh\n" + script + "\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
     }

@@ -62,7 +62,7 @@ class TaskTemplateTest {
         "~\n\n{{.Task.ID~|3|'{{' without '}}'"
     })
     void whatNoTaskCanHaveIsRefused(String template, long line, String message) {
-        TemplateFault fault = catchThrowableOfType(TemplateFault.class, () -> TaskTemplate.parse(template));
+        TemplateException fault = catchThrowableOfType(TemplateException.class, () -> TaskTemplate.parse(template));
         assertThat(fault).hasMessageContaining(message);
         assertThat(fault.line()).isEqualTo(line);
     }

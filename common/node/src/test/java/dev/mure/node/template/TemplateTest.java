@@ -63,11 +63,11 @@ class TemplateTest {
         "{{json `a\"b`}}|\"a\\\"b\""
     })
     void saysWhatGoSays(String template, String text) {
-        Document document = new Document().put("State", "paused").put("Count", 3).put("Args", List.of("a", "b"))
+        TemplateObject document = new TemplateObject().put("State", "paused").put("Count", 3).put("Args", List.of("a", "b"))
                 .put("Labels", Map.of("com.x", "y")).put("Delay", Duration.ofSeconds(90))
-                .put("Ports", List.of(new Document().put("Target", 80), new Document().put("Target", 443)))
+                .put("Ports", List.of(new TemplateObject().put("Target", 80), new TemplateObject().put("Target", 443)))
                 .leaveOut("NoDelay", Duration.ZERO).leaveOut("Leader", false).leaveOut("None", null)
-                .leaveOutObject("Status", new Document().put("State", "?").leaveOut("Leader", false));
+                .leaveOutObject("Status", new TemplateObject().put("State", "?").leaveOut("Leader", false));
 
         assertThat(Template.parse(template.replace("PIPE", "|")).render(document)).isEqualTo(text.replace("\\n", "\n"));
     }
@@ -82,7 +82,7 @@ class TemplateTest {
         "{{$x}}|no variable $x"
     })
     void refusesWhatTheDataDoesNotHave(String template, String message) {
-        Document document = new Document().put("Name", "redis").leaveOutObject("Spec", new Document().put("Delay", 1));
+        TemplateObject document = new TemplateObject().put("Name", "redis").leaveOutObject("Spec", new TemplateObject().put("Delay", 1));
 
         assertThatIllegalArgumentException().isThrownBy(() -> Template.parse(template).render(document))
                 .withMessage(message);

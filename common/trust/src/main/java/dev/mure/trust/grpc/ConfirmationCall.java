@@ -1,7 +1,7 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.trust.Distrust;
+import dev.mure.trust.TrustFailureReason;
 import dev.mure.trust.RootCertificate;
 import dev.mure.v1.ConfirmCertificateRequest;
 import dev.mure.v1.ConfirmCertificateResponse;
@@ -28,7 +28,7 @@ public final class ConfirmationCall {
                             .setRootDigest(ByteString.copyFrom(root.digest()))
                             .build());
         } catch (StatusRuntimeException e) {
-            throw new IOException(Distrust.in(e).orElseGet(e::getMessage), e);
+            throw new IOException(TrustFailureReason.in(e).orElseGet(e::getMessage), e);
         }
     }
 }

@@ -1,12 +1,12 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
-import dev.mure.trust.Distrust;
-import dev.mure.trust.Enrolment;
+import dev.mure.trust.TrustFailureReason;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * @param wanted the least that the node is to be; empty: whatever the token is for
  * @param managers HOST:PORT
  */
-public record JoinRequest(DataFolder folder, String nodeId, String nodeName, Optional<NodeRole> wanted,
+public record JoinRequest(DataDirectory directory, String nodeId, String nodeName, Optional<NodeRole> wanted,
         JoinToken token,
         List<String> managers) {
 
@@ -56,34 +56,34 @@ public record JoinRequest(DataFolder folder, String nodeId, String nodeName, Opt
     /**
      * Asks until it is let in or refused.
      *
-     * @param patience how long it goes on while no manager answers
+     * @param timeout how long it goes on while no manager answers
      * @throws EnrolmentRefusedException with the reason, also when the patience is over
      * @throws IOException if the data folder can't be read or written
      */
-    public Joined join(Duration patience) throws EnrolmentRefusedException, IOException, InterruptedException {
-        Deadline deadline = Deadline.in(patience);
-        Optional<FileLock> lock = folder.lock("certificates");
+    public JoinResult join(Duration timeout) throws EnrolmentRefusedException, IOException, InterruptedException {
+        Deadline deadline = Deadline.in(timeout);
+        Optional<FileLock> lock = directory.lock("certificates");
         while (lock.isEmpty()) {
             if (deadline.isOver()) {
-                throw new EnrolmentRefusedException("another process on " + folder.path() + " has been asking for this"
-                        + " node's certificate for " + patience.toSeconds()
+                throw new EnrolmentRefusedException("another process on " + directory.path() + " has been asking for this"
+                        + " node's certificate for " + timeout.toSeconds()
                         + " s: stop it, or wait until it is through");
             }
             Thread.sleep(PAUSE);
-            lock = folder.lock("certificates");
+            lock = directory.lock("certificates");
         }
         try (Channel _ = lock.get().acquiredBy()) {
-            CredentialFile file = new CredentialFile(folder);
+            CredentialFile file = new CredentialFile(directory);
             Optional<Credentials> present = file.read();
             boolean outdated = file.isOutdatedBy(token);
-            Optional<Joined> good = present.filter(this::suffices).map(credentials -> new Joined(credentials, 0, 0));
+            Optional<JoinResult> good = present.filter(this::suffices).map(credentials -> new JoinResult(credentials, 0, 0));
             if (good.isPresent() && !outdated) {
                 return good.get();
             }
             Optional<Credentials> worthless =
                     present.filter(credentials -> outdated || !credentials.isGood(Instant.now()));
             try {
-                return untilAnswered(present, worthless, new Enrolment(file), deadline, patience);
+                return untilAnswered(present, worthless, new CertificateEnroller(file), deadline, timeout);
             } catch (EnrolmentRefusedException e) {
                 if (good.isPresent()) {
                     log.warn("The join token is of no use, going on with the certificate that is there: {}",
@@ -102,8 +102,8 @@ public record JoinRequest(DataFolder folder, String nodeId, String nodeName, Opt
     }
 
     /** @param worthless what is there if no manager accepts it */
-    private Joined untilAnswered(Optional<Credentials> present, Optional<Credentials> worthless, Enrolment enrolment,
-            Deadline deadline, Duration patience)
+    private JoinResult untilAnswered(Optional<Credentials> present, Optional<Credentials> worthless, CertificateEnroller enrolment,
+            Deadline deadline, Duration timeout)
             throws EnrolmentRefusedException, IOException, InterruptedException {
         worthless.ifPresent(credentials -> log.info("{}; asking for another one with the join token",
                 credentials.isGood(Instant.now())
@@ -120,12 +120,12 @@ public record JoinRequest(DataFolder folder, String nodeId, String nodeName, Opt
                     return ask(enrolment, worthless, tls, manager);
                 } catch (StatusRuntimeException e) {
                     refuseIfFinal(manager, e);
-                    why.add(manager + Distrust.in(e).map(reason -> ": " + reason)
+                    why.add(manager + TrustFailureReason.in(e).map(reason -> ": " + reason)
                             .orElseGet(() -> " answers " + line(e.getStatus())));
                 }
             }
             if (deadline.isOver()) {
-                throw new EnrolmentRefusedException("gave up asking for a certificate after " + patience.toSeconds()
+                throw new EnrolmentRefusedException("gave up asking for a certificate after " + timeout.toSeconds()
                         + " s: " + why + "; is a manager running there?");
             }
             if (remindAt.isOver()) {
@@ -136,13 +136,13 @@ public record JoinRequest(DataFolder folder, String nodeId, String nodeName, Opt
         }
     }
 
-    private Joined ask(Enrolment enrolment, Optional<Credentials> worthless, SslContext tls, String manager)
+    private JoinResult ask(CertificateEnroller enrolment, Optional<Credentials> worthless, SslContext tls, String manager)
             throws IOException, InterruptedException {
         ManagedChannel channel = ManagerConnection.to(manager, tls).build();
         try {
             AtomicReference<IssueCertificateResponse> answer =
                     new AtomicReference<>(IssueCertificateResponse.getDefaultInstance());
-            Enrolment.Signer signer = request -> {
+            CertificateEnroller.Signer signer = request -> {
                 IssueCertificateResponse issued = EnrolmentGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(ONE_CALL.toMillis(), TimeUnit.MILLISECONDS)
                         .issueCertificate(IssueCertificateRequest.newBuilder()
@@ -154,14 +154,14 @@ public record JoinRequest(DataFolder folder, String nodeId, String nodeName, Opt
                                         .orElse(CertificateRole.CERTIFICATE_ROLE_UNSPECIFIED))
                                 .build());
                 answer.set(issued);
-                return Enrolment.Signed.parse(issued.getCertificate().toByteArray(),
+                return CertificateEnroller.Signed.parse(issued.getCertificate().toByteArray(),
                         issued.getRootCertificate().toByteArray(), issued.getOutgoingRootCertificate().toByteArray(),
                         issued.getCrossCertificate().toByteArray());
             };
             Credentials credentials = worthless.isPresent()
                     ? enrolment.anew(token, worthless.get(), signer)
                     : enrolment.first(token, signer);
-            return new Joined(credentials, answer.get().getClusterEpoch(), answer.get().getIndex());
+            return new JoinResult(credentials, answer.get().getClusterEpoch(), answer.get().getIndex());
         } finally {
             channel.shutdownNow();
         }

@@ -1,8 +1,8 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.trust.Distrust;
-import dev.mure.trust.Enrolment;
+import dev.mure.trust.TrustFailureReason;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.UnknownKeyException;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.IssueCertificateRequest;
@@ -28,7 +28,7 @@ public final class ReissueCall {
      * @throws UnknownKeyException if the cluster does not know the node by that key
      * @throws IOException if there is none for another reason, and may be one later
      */
-    public static Enrolment.Signed on(Channel channel, String nodeId, byte[] request) throws IOException {
+    public static CertificateEnroller.Signed on(Channel channel, String nodeId, byte[] request) throws IOException {
         try {
             IssueCertificateResponse answer = EnrolmentGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(RenewalCall.LIMIT.toMillis(), TimeUnit.MILLISECONDS)
@@ -36,14 +36,14 @@ public final class ReissueCall {
                             .setNodeId(nodeId)
                             .setCertificateRequest(ByteString.copyFrom(request))
                             .build());
-            return Enrolment.Signed.parse(answer.getCertificate().toByteArray(),
+            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
                     answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
                     answer.getCrossCertificate().toByteArray());
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
                 throw new UnknownKeyException(String.valueOf(e.getStatus().getDescription()));
             }
-            throw new IOException(Distrust.in(e).orElseGet(e::getMessage), e);
+            throw new IOException(TrustFailureReason.in(e).orElseGet(e::getMessage), e);
         }
     }
 }

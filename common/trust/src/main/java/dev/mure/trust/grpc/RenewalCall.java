@@ -1,8 +1,8 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.trust.Distrust;
-import dev.mure.trust.Enrolment;
+import dev.mure.trust.TrustFailureReason;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.RenewCertificateRequest;
 import dev.mure.v1.RenewCertificateResponse;
@@ -20,18 +20,18 @@ public final class RenewalCall {
     private RenewalCall() {}
 
     /** Asks once. */
-    public static Enrolment.Signed on(Channel channel, byte[] request) throws IOException {
+    public static CertificateEnroller.Signed on(Channel channel, byte[] request) throws IOException {
         try {
             RenewCertificateResponse answer = EnrolmentGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                     .renewCertificate(RenewCertificateRequest.newBuilder()
                             .setCertificateRequest(ByteString.copyFrom(request))
                             .build());
-            return Enrolment.Signed.parse(answer.getCertificate().toByteArray(),
+            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
                     answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
                     answer.getCrossCertificate().toByteArray());
         } catch (StatusRuntimeException e) {
-            throw new IOException(Distrust.in(e).orElseGet(e::getMessage), e);
+            throw new IOException(TrustFailureReason.in(e).orElseGet(e::getMessage), e);
         }
     }
 }

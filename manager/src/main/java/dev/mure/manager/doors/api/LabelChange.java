@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.api;
 
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.SpecLimits;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.Label;
@@ -14,9 +14,9 @@ public record LabelChange(List<String> removed, List<Label> added) {
      * What they are afterwards, ordered by key.
      *
      * @param owner whose they are, for messages
-     * @throws Refusal if one is none, one that is to go is not there, or there are too many
+     * @throws RejectedException if one is none, one that is to go is not there, or there are too many
      */
-    public List<Label> applyTo(String owner, List<Label> present) throws Refusal {
+    public List<Label> applyTo(String owner, List<Label> present) throws RejectedException {
         RequestChecks.requireValid(() -> SpecValidation.checkLabels("label-add", added));
         TreeMap<String, String> labels = new TreeMap<>();
         present.forEach(label -> labels.put(label.getKey(), label.getValue()));

@@ -2,7 +2,7 @@ package dev.mure.manager.doors.api;
 
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.AdmitManagerRequest;
 import java.time.Duration;
 import java.util.List;
@@ -21,7 +21,7 @@ public interface Membership {
 
     /** Makes a running, empty member a voter and lists it as a manager, when it is caught up. Leader only. */
     void admit(AdmitManagerRequest request, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException;
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
 
     /** The Raft members of a node that have a vote: one if it is a manager, none otherwise, more in the midst of a change. */
     List<String> votersOf(String nodeId);
@@ -32,8 +32,8 @@ public interface Membership {
     /**
      * Takes a member out of the voters. Done at once if it is none. Leader only.
      *
-     * @throws Refusal if the others could not go on without it; nothing changed
+     * @throws RejectedException if the others could not go on without it; nothing changed
      */
     void release(String raftPeerId, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException;
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
 }

@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.api;
 
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.InvalidSpecException;
 
 /** Refuses requests that are wrong in themselves. */
@@ -14,17 +14,17 @@ public final class RequestChecks {
 
     private RequestChecks() {}
 
-    public static void require(boolean holds, String message) throws Refusal {
+    public static void require(boolean holds, String message) throws RejectedException {
         if (!holds) {
-            throw new Refusal(Refusal.Kind.INVALID, message);
+            throw new RejectedException(RejectedException.Kind.INVALID, message);
         }
     }
 
-    public static void requireValid(SpecCheck check) throws Refusal {
+    public static void requireValid(SpecCheck check) throws RejectedException {
         try {
             check.run();
         } catch (InvalidSpecException e) {
-            throw new Refusal(Refusal.Kind.INVALID, String.valueOf(e.getMessage()));
+            throw new RejectedException(RejectedException.Kind.INVALID, String.valueOf(e.getMessage()));
         }
     }
 }

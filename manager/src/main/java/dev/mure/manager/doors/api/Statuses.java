@@ -4,7 +4,7 @@ import com.google.protobuf.Any;
 import com.google.protobuf.Message;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.AnswerForgotten;
 import dev.mure.v1.ManagerLocked;
 import dev.mure.v1.OutcomeUnknown;
@@ -34,7 +34,7 @@ public final class Statuses {
 
     private Statuses() {}
 
-    public static StatusRuntimeException of(Refusal refusal) {
+    public static StatusRuntimeException of(RejectedException refusal) {
         Status status = switch (refusal.kind()) {
             case INVALID -> Status.INVALID_ARGUMENT;
             case NOT_FOUND -> Status.NOT_FOUND;
@@ -45,7 +45,7 @@ public final class Statuses {
             case MISTAKE -> Status.INTERNAL;
         };
         Status described = status.withDescription(refusal.getMessage());
-        return refusal.kind() == Refusal.Kind.OUTCOME_UNKNOWN
+        return refusal.kind() == RejectedException.Kind.OUTCOME_UNKNOWN
                 ? described.asRuntimeException(
                         detailed(described, AnswerForgotten.getDefaultInstance(), new Metadata()))
                 : described.asRuntimeException();

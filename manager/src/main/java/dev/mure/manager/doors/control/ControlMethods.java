@@ -4,18 +4,18 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.mure.manager.doors.api.AnsweredOnce;
-import dev.mure.manager.doors.api.Answering;
+import dev.mure.manager.doors.api.IdempotentRequest;
+import dev.mure.manager.doors.api.UnaryHandler;
 import dev.mure.manager.doors.api.ClusterReads;
 import dev.mure.manager.doors.api.Freshness;
-import dev.mure.manager.doors.api.Page;
+import dev.mure.manager.doors.api.ResultPage;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
@@ -41,22 +41,22 @@ public final class ControlMethods {
     /** Makes a decision out of a request, and of what has to be found out first, beside the leader's thread. */
     public interface Preparation<Q, R> {
         Decision<R> decision(Q request)
-                throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException;
+                throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
     }
 
     /** Makes an answer out of a state. What it says of the state and its age is filled in. */
     public interface View<Q, R> {
-        R of(Q request, ClusterState state) throws Refusal, InterruptedException;
+        R of(Q request, ClusterState state) throws RejectedException, InterruptedException;
     }
 
     /** Makes a page of a list. */
     public interface Listing<Q, V extends Message> {
-        Page<V> of(Q request, ClusterState state) throws Refusal, InterruptedException;
+        ResultPage<V> of(Q request, ClusterState state) throws RejectedException, InterruptedException;
     }
 
     /** Finds an answer in its own way. */
     public interface Search<Q, R> {
-        R find(Q request) throws Refusal, NotLeadingException, OutcomeUnknownException, TimeoutException,
+        R find(Q request) throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException,
                 StatusException, InterruptedException;
     }
 
@@ -87,7 +87,7 @@ public final class ControlMethods {
     public <Q extends Message, R extends Message> void write(MethodDescriptor<Q, R> method,
             Preparation<Q, R> preparation) {
         answer(method, request -> decisions.commit(
-                new AnsweredOnce<>(method, request, preparation.decision(request)), LeaderForwarding.timeLeft()));
+                new IdempotentRequest<>(method, request, preparation.decision(request)), LeaderForwarding.timeLeft()));
     }
 
     public <Q extends Message, R extends Message> void read(MethodDescriptor<Q, R> method, View<Q, R> view) {
@@ -113,7 +113,7 @@ public final class ControlMethods {
         FieldDescriptor elements = type.findFieldByNumber(1);
         FieldDescriptor next = type.findFieldByName("next_page_token");
         read(method, (request, state) -> {
-            Page<V> page = listing.of(request, state);
+            ResultPage<V> page = listing.of(request, state);
             @SuppressWarnings("unchecked") // A builder builds what it was made of.
             R answer = (R) empty.newBuilderForType().setField(elements, page.elements()).setField(next, page.next())
                     .build();
@@ -127,7 +127,7 @@ public final class ControlMethods {
     }
 
     public <Q extends Message, R extends Message> void answer(MethodDescriptor<Q, R> method, Search<Q, R> search) {
-        add(method, ServerCalls.asyncUnaryCall((request, out) -> Answering.answer(out, () -> search.find(request))));
+        add(method, ServerCalls.asyncUnaryCall((request, out) -> UnaryHandler.answer(out, () -> search.find(request))));
     }
 
     public <Q, R> void add(MethodDescriptor<Q, R> method, ServerCallHandler<Q, R> handler) {

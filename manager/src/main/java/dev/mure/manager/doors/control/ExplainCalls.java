@@ -5,7 +5,7 @@ import dev.mure.manager.doors.api.Freshness;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.doors.forwarding.Quorum;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ExplainRequest;
@@ -70,8 +70,8 @@ public final class ExplainCalls implements ControlMethods.Subject {
         }
     }
 
-    private List<Explanation> found(ExplainRequest request, ClusterState state) throws Refusal {
-        Explanations explanations = new Explanations(state, stateClock.getAsLong(), SeenManagers.of(quorum, state));
+    private List<Explanation> found(ExplainRequest request, ClusterState state) throws RejectedException {
+        Explanations explanations = new Explanations(state, stateClock.getAsLong(), ManagerObserver.of(quorum, state));
         if (request.getSubjectsCount() == 0) {
             return explanations.all();
         }

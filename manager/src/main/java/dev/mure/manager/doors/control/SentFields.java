@@ -43,7 +43,7 @@ public record SentFields(List<SentField> fields) {
 
     /** A swarm replaces a network's name with its id. A network that the service runs without is not shown. */
     private static Optional<String> shownTarget(ClusterState state, ServiceSpec stored, String target) {
-        Optional<String> id = Lookup.exact(state, NamedObject.KindCase.NETWORK, target).map(NamedObject::getId);
+        Optional<String> id = ObjectLookup.exact(state, NamedObject.KindCase.NETWORK, target).map(NamedObject::getId);
         return id.isEmpty() ? Optional.of(target) : id.filter(TaskNetworks.of(stored.getTask())::contains);
     }
 

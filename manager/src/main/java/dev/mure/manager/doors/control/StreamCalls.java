@@ -7,7 +7,7 @@ import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.streams.AgentStreams;
 import dev.mure.manager.doors.streams.TaskCommands;
 import dev.mure.manager.doors.streams.TaskLogs;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ReadLog;
@@ -49,16 +49,16 @@ public final class StreamCalls implements ControlMethods.Subject {
                     request.getReceivedList().stream()
                             .collect(Collectors.toMap(ReadLog::getTaskId, ReadLog::getPosition, (_, last) -> last)),
                     out);
-        } catch (Refusal e) {
+        } catch (RejectedException e) {
             out.onError(Statuses.of(e));
         }
     }
 
-    private static TaskLogs.Selection selection(ClusterState state, ReadLogsRequest request) throws Refusal {
+    private static TaskLogs.Selection selection(ClusterState state, ReadLogsRequest request) throws RejectedException {
         if (!request.getStack().isEmpty()) {
             RequestChecks.require(request.getTarget().isEmpty(), "target: a stack is given as well: say one of them");
             if (servicesOf(state, request.getStack()).isEmpty()) {
-                throw new Refusal(Refusal.Kind.NOT_FOUND, "no such stack: " + Lookup.plain(request.getStack()));
+                throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such stack: " + ObjectLookup.plain(request.getStack()));
             }
             return new TaskLogs.Selection(at -> servicesOf(at, request.getStack()), Optional.empty());
         }
@@ -77,7 +77,7 @@ public final class StreamCalls implements ControlMethods.Subject {
     }
 
     /** By the name of its slot, its id, or how that begins; services come first. */
-    private static Optional<Task> task(ClusterState state, String target) throws Refusal {
+    private static Optional<Task> task(ClusterState state, String target) throws RejectedException {
         RequestChecks.require(!target.isEmpty(), "target: say which service or task");
         if (state.task(target).isPresent() || state.serviceByName(target).isPresent()
                 || state.service(target).isPresent()) {
@@ -91,22 +91,22 @@ public final class StreamCalls implements ControlMethods.Subject {
         return found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
     }
 
-    private static Service service(ClusterState state, String target) throws Refusal {
+    private static Service service(ClusterState state, String target) throws RejectedException {
         try {
-            return Lookup.service(state, target);
-        } catch (Refusal e) {
-            throw e.kind() == Refusal.Kind.NOT_FOUND
-                    ? new Refusal(Refusal.Kind.NOT_FOUND, "no such task or service: " + Lookup.plain(target))
+            return ObjectLookup.service(state, target);
+        } catch (RejectedException e) {
+            throw e.kind() == RejectedException.Kind.NOT_FOUND
+                    ? new RejectedException(RejectedException.Kind.NOT_FOUND, "no such task or service: " + ObjectLookup.plain(target))
                     : e;
         }
     }
 
     /** Of a service the task that has run for longest. */
-    private static Task running(ClusterState state, String target) throws Refusal {
+    private static Task running(ClusterState state, String target) throws RejectedException {
         Optional<Task> one = task(state, target);
         if (one.isPresent()) {
             if (!runs(one.get())) {
-                throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "task " + one.get().getId() + " is not running");
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "task " + one.get().getId() + " is not running");
             }
             return one.get();
         }
@@ -116,7 +116,7 @@ public final class StreamCalls implements ControlMethods.Subject {
                 .filter(StreamCalls::runs)
                 .min(Comparator.comparingLong((Task task) -> task.getStatus().getRunningClockMillis())
                         .thenComparingInt(Task::getSlot))
-                .orElseThrow(() -> new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "no task of service " + service.getName() + " is running"));
     }
 

@@ -3,7 +3,7 @@ package dev.mure.manager.doors.control;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.NamedObject;
@@ -28,9 +28,9 @@ public final class SubjectLookup {
     /**
      * Of several kinds with that name the service is meant, then the node, then the stack.
      *
-     * @throws Refusal if there is nothing, or more than one thing
+     * @throws RejectedException if there is nothing, or more than one thing
      */
-    public static Subject find(ClusterState state, String reference) throws Refusal {
+    public static Subject find(ClusterState state, String reference) throws RejectedException {
         RequestChecks.require(!reference.isEmpty(), "say what to explain: a service, stack, node or task");
         Optional<Service> service = state.service(reference)
                 .or(() -> state.serviceByName(reference))
@@ -40,7 +40,7 @@ public final class SubjectLookup {
         }
         if (state.nodes().stream()
                 .anyMatch(node -> node.getId().equals(reference) || node.getName().equals(reference))) {
-            Node node = Lookup.node(state, reference);
+            Node node = ObjectLookup.node(state, reference);
             return explanations -> explanations.of(node);
         }
         Optional<NamedObject> stack = state.objectNamed(NamedObject.KindCase.STACK, reference);
@@ -56,7 +56,7 @@ public final class SubjectLookup {
         return task.isPresent() ? explanations -> explanations.of(task.get()) : byPrefix(state, reference);
     }
 
-    private static Subject byPrefix(ClusterState state, String reference) throws Refusal {
+    private static Subject byPrefix(ClusterState state, String reference) throws RejectedException {
         List<Subject> found = Stream.of(
                 state.services()
                         .stream()
@@ -73,10 +73,10 @@ public final class SubjectLookup {
                 .flatMap(subjects -> subjects)
                 .toList();
         return switch (found.size()) {
-            case 0 -> throw new Refusal(Refusal.Kind.NOT_FOUND,
-                    "no such service, stack, node or task: " + Lookup.plain(reference));
+            case 0 -> throw new RejectedException(RejectedException.Kind.NOT_FOUND,
+                    "no such service, stack, node or task: " + ObjectLookup.plain(reference));
             case 1 -> found.getFirst();
-            default -> throw new Refusal(Refusal.Kind.INVALID, Lookup.plain(reference) + " is ambiguous ("
+            default -> throw new RejectedException(RejectedException.Kind.INVALID, ObjectLookup.plain(reference) + " is ambiguous ("
                     + found.size() + " matches found): use a name or a longer part of the id");
         };
     }

@@ -3,12 +3,12 @@ package dev.mure.manager.doors.dispatcher;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.Caller;
-import dev.mure.manager.doors.dispatcher.UnseenChanges.Scope;
-import dev.mure.manager.doors.enrolment.WantedMembership;
+import dev.mure.manager.doors.dispatcher.PendingChanges.Scope;
+import dev.mure.manager.doors.enrolment.DesiredMembership;
 import dev.mure.manager.planning.NeededImages;
-import dev.mure.manager.planning.storage.FormerNodes;
+import dev.mure.manager.planning.storage.PredecessorNodes;
 import dev.mure.manager.planning.traffic.HeldStops;
-import dev.mure.manager.planning.traffic.KnownPorts;
+import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentAnswer;
@@ -65,13 +65,13 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private final Caller caller;
     private final AgentStream stream;
     private final AppliedState applied;
-    private final Sessions sessions;
+    private final SessionRegistry sessions;
     private final ReportQueue reports;
-    private final SharedRoutes routes;
+    private final RouteCache routes;
     private final ReportedContainers containers = new ReportedContainers();
-    private final UnseenChanges unseen = new UnseenChanges();
+    private final PendingChanges unseen = new PendingChanges();
     private final Semaphore wakes = new Semaphore(0);
-    private final OpenQuestions questions = new OpenQuestions();
+    private final PendingQueries questions = new PendingQueries();
     private final AtomicReference<@Nullable Status> ending = new AtomicReference<>();
     private final AtomicLong openedAt = new AtomicLong();
     private final AtomicLong acknowledge = new AtomicLong();
@@ -82,15 +82,15 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private String trouble = "";
     private List<String> managersSent = List.of();
     private Optional<NodeStanding> standingSent = Optional.empty();
-    private SharedRoutes.Edition edition = SharedRoutes.Edition.NONE;
+    private RouteCache.Edition edition = RouteCache.Edition.NONE;
     /** When all of the node's tasks were last compared, and with the state of which index. */
     private long comparedNanos;
     private long comparedIndex;
     private long routesSent;
     private volatile long routesTaken;
 
-    AgentSession(String id, Caller caller, AgentStream stream, AppliedState applied, Sessions sessions,
-            ReportQueue reports, SharedRoutes routes) {
+    AgentSession(String id, Caller caller, AgentStream stream, AppliedState applied, SessionRegistry sessions,
+            ReportQueue reports, RouteCache routes) {
         this.id = id;
         this.caller = caller;
         this.stream = stream;
@@ -199,7 +199,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
                 serve(hello.getNeighboursList());
             }
         } catch (InterruptedException e) {
-            end(Sessions.tryAnother("this manager is stopping"));
+            end(SessionRegistry.tryAnother("this manager is stopping"));
         } catch (RuntimeException e) {
             end(Status.INTERNAL.withDescription("the session failed").withCause(e));
             throw e;
@@ -230,7 +230,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     /** The opening is committed, and seen in this manager's own state, before the agent is told that it has a session. */
     private void open(Hello hello) throws InterruptedException {
         ClusterState state = applied.current();
-        Optional<Status> obstacle = Admission.obstacle(hello, caller, state, sessions.leadership());
+        Optional<Status> obstacle = SessionAdmission.obstacle(hello, caller, state, sessions.leadership());
         if (obstacle.isPresent()) {
             end(obstacle.get());
             return;
@@ -245,7 +245,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
                 .setNodeName(hello.getNodeName())
                 .setSessionId(id)
                 .setDescription(hello.getDescription())
-                .addAllUnknownTaskIds(Admission.unknownTasks(hello, state))
+                .addAllUnknownTaskIds(SessionAdmission.unknownTasks(hello, state))
                 .addAllNeighbours(hello.getNeighboursList())
                 .addAllVolumes(hello.getVolumesList())
                 .build());
@@ -258,7 +258,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         try {
             applied.awaitIndex(openedAt.get(), OWN_STATE);
         } catch (TimeoutException e) {
-            end(Sessions.tryAnother("this manager lags behind the leader"));
+            end(SessionRegistry.tryAnother("this manager lags behind the leader"));
         }
     }
 
@@ -275,7 +275,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
                 .build());
         sendManagers(state);
         sendStanding(state);
-        send(assignments.complete(state, FormerNodes.over(state, neighbours)));
+        send(assignments.complete(state, PredecessorNodes.over(state, neighbours)));
         compared(state);
         while (!over()) {
             boolean ready = stream.isReady();
@@ -283,7 +283,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             Scope scope = ready ? unseen.take() : new Scope.Nothing();
             state = applied.current();
             if (!isOurs(state)) {
-                end(Sessions.tryAnother("the session was lost or a newer one took its place"));
+                end(SessionRegistry.tryAnother("the session was lost or a newer one took its place"));
                 return;
             }
             Optional<AgentMessage> message = stream.take();
@@ -406,7 +406,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private void sendStanding(ClusterState state) {
-        Optional<NodeStanding> standing = WantedMembership.of(state, nodeId);
+        Optional<NodeStanding> standing = DesiredMembership.of(state, nodeId);
         if (!standing.equals(standingSent)) {
             standingSent = standing;
             standing.ifPresent(
@@ -423,7 +423,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             edition = news.edition();
             for (Routes part : news.messages()) {
                 routesSent = part.getIndex();
-                stream.send(ManagerMessage.newBuilder().setRoutes(KnownPorts.in(part, agent.get())).build());
+                stream.send(ManagerMessage.newBuilder().setRoutes(CompatiblePorts.in(part, agent.get())).build());
             }
         });
     }

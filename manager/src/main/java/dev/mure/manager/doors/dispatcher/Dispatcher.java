@@ -1,11 +1,11 @@
 package dev.mure.manager.doors.dispatcher;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.doors.api.AgentQuestions;
+import dev.mure.manager.doors.api.AgentQueries;
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.KnownLeader;
-import dev.mure.manager.doors.api.Reports;
+import dev.mure.manager.doors.api.AgentReporter;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.AgentAnswer;
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Holds the sessions of this manager's agents together with what wakes them: changes of the state, time, answers of the leader. */
-public final class Dispatcher implements AgentQuestions, AutoCloseable {
+public final class Dispatcher implements AgentQueries, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Dispatcher.class);
     private static final Duration TICK = Duration.ofMillis(100);
@@ -34,7 +34,7 @@ public final class Dispatcher implements AgentQuestions, AutoCloseable {
     private final AppliedState applied;
     private final IdSource ids;
     private final ReportQueue reports;
-    private final Sessions sessions;
+    private final SessionRegistry sessions;
     private final AppliedState.Changes changes;
     private final AppliedState.Changes routeChanges;
     private final CountDownLatch stopped = new CountDownLatch(1);
@@ -46,12 +46,12 @@ public final class Dispatcher implements AgentQuestions, AutoCloseable {
      * @param ids where session ids come from
      * @param nanoTime monotonic time in nanoseconds
      */
-    public Dispatcher(String managerId, AppliedState applied, KnownLeader leadership, Reports reports, IdSource ids,
+    public Dispatcher(String managerId, AppliedState applied, KnownLeader leadership, AgentReporter reports, IdSource ids,
             LongSupplier nanoTime) {
         this.applied = applied;
         this.ids = ids;
         this.reports = new ReportQueue(managerId, reports, nanoTime);
-        sessions = new Sessions(managerId, applied, leadership, this.reports, nanoTime);
+        sessions = new SessionRegistry(managerId, applied, leadership, this.reports, nanoTime);
         changes = applied.subscribe("dispatcher", _ -> true);
         routeChanges = applied.subscribe("routes", _ -> true);
     }
@@ -106,21 +106,21 @@ public final class Dispatcher implements AgentQuestions, AutoCloseable {
 
     /** Asks an agent whose session this manager holds. */
     @Override
-    public AgentAnswer ask(String nodeId, AgentQuestion question, Duration patience)
+    public AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
             throws StatusException, InterruptedException {
         AgentSession session = sessions.of(nodeId)
                 .orElseThrow(() -> Status.UNAVAILABLE
                         .withDescription("this manager holds no session of node " + nodeId)
                         .asException());
         CompletableFuture<AgentAnswer> answer = session.ask(
-                question.toBuilder().setPatience(Durations.fromMillis(patience.toMillis())).build());
+                question.toBuilder().setPatience(Durations.fromMillis(timeout.toMillis())).build());
         try {
-            return answer.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+            return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw Status.fromThrowable(e).asException();
         } catch (TimeoutException e) {
             throw Status.DEADLINE_EXCEEDED
-                    .withDescription("node " + nodeId + " has not answered within " + patience.toMillis() + " ms")
+                    .withDescription("node " + nodeId + " has not answered within " + timeout.toMillis() + " ms")
                     .asException();
         } finally {
             answer.cancel(false);

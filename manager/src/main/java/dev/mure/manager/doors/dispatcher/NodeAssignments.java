@@ -1,12 +1,12 @@
 package dev.mure.manager.doors.dispatcher;
 
-import dev.mure.manager.planning.AgentAbility;
+import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.storage.VolumeDeletions;
 import dev.mure.manager.planning.traffic.HeldStops;
-import dev.mure.manager.planning.traffic.KnownPorts;
-import dev.mure.manager.state.limits.Parts;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.planning.traffic.CompatiblePorts;
+import dev.mure.manager.state.limits.MessageChunks;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -67,7 +67,7 @@ final class NodeAssignments {
             sent.put(task.getId(), comparable(assignment));
             all.add(assignment);
         }
-        List<List<Assignment>> parts = Parts.of(all, Integer.MAX_VALUE);
+        List<List<Assignment>> parts = MessageChunks.of(all, Integer.MAX_VALUE);
         List<Assignments.Builder> messages = new ArrayList<>(files(state, tasks));
         for (List<Assignment> part : parts) {
             messages.add(headed(state).addAllChanged(part));
@@ -83,7 +83,7 @@ final class NodeAssignments {
         List<FileContent> changes = files.changes(state, tasks);
         return changes.isEmpty()
                 ? List.of()
-                : Parts.of(changes, Integer.MAX_VALUE).stream().map(part -> headed(state).addAllFiles(part)).toList();
+                : MessageChunks.of(changes, Integer.MAX_VALUE).stream().map(part -> headed(state).addAllFiles(part)).toList();
     }
 
     /** What differs from what was sent; nothing if nothing does. */
@@ -122,7 +122,7 @@ final class NodeAssignments {
             return messages;
         }
         List<String> first = forgotten;
-        for (List<Assignment> part : Parts.of(changed, Integer.MAX_VALUE)) {
+        for (List<Assignment> part : MessageChunks.of(changed, Integer.MAX_VALUE)) {
             messages.add(headed(state).addAllChanged(part)
                     .addAllForgottenTaskIds(first)
                     .addAllVolumesToDelete(volumes)
@@ -153,7 +153,7 @@ final class NodeAssignments {
      * make otherwise than they ask for are left out; they are about to be moved.
      */
     private List<Task> toTell(ClusterState state, Stream<Task> tasks) {
-        return tasks.filter(task -> task.getNodeId().equals(nodeId) && !AgentAbility.lacking(state, task))
+        return tasks.filter(task -> task.getNodeId().equals(nodeId) && !AgentCompatibility.lacking(state, task))
                 .sorted(OLDEST_FIRST)
                 .toList();
     }
@@ -183,11 +183,11 @@ final class NodeAssignments {
                 .orElseGet(NodeDescription::getDefaultInstance);
         state.service(task.getServiceId()).ifPresent(service -> addService(assignment, service, agent));
         state.revision(task.getServiceId(), task.getRevision())
-                .ifPresent(revision -> assignment.setSpec(FilledSpec.of(state, task))
+                .ifPresent(revision -> assignment.setSpec(ExpandedSpec.of(state, task))
                         .setImageDigest(revision.getImageDigest()));
-        if (FilledSpec.hasTemplateFiles(assignment.getSpec().getContainer())) {
+        if (ExpandedSpec.hasTemplateFiles(assignment.getSpec().getContainer())) {
             state.service(task.getServiceId()).map(Service::getLabelsList).ifPresent(assignment::addAllServiceLabels);
-            assignment.setNodeHostname(FilledSpec.nodeHostname(state, task));
+            assignment.setNodeHostname(ExpandedSpec.nodeHostname(state, task));
         }
         if (TaskStates.wanted(task) && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
             ServiceLogins.find(state, task.getServiceId(), assignment.getSpec().getContainer().getImage())
@@ -199,7 +199,7 @@ final class NodeAssignments {
     private static void addService(Assignment.Builder assignment, Service service, NodeDescription agent) {
         EndpointSpec endpoint = service.getEndpoint();
         assignment.setServiceName(service.getName())
-                .addAllEndpointPorts(KnownPorts.of(agent, endpoint.getPortsList()));
+                .addAllEndpointPorts(CompatiblePorts.of(agent, endpoint.getPortsList()));
         if (endpoint.hasDrainPeriod()) {
             assignment.setDrainPeriod(endpoint.getDrainPeriod());
         }

@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.dispatcher;
 
-import dev.mure.manager.doors.api.Reports;
+import dev.mure.manager.doors.api.AgentReporter;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.NodeObservations;
 import dev.mure.v1.ReportRequest;
@@ -74,7 +74,7 @@ final class ReportQueue {
             List<SessionLost> lost) {}
 
     private final String managerId;
-    private final Reports reports;
+    private final AgentReporter reports;
     private final LongSupplier nanoTime;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -86,7 +86,7 @@ final class ReportQueue {
     private boolean paused;
     private volatile boolean closed;
 
-    ReportQueue(String managerId, Reports reports, LongSupplier nanoTime) {
+    ReportQueue(String managerId, AgentReporter reports, LongSupplier nanoTime) {
         this.managerId = managerId;
         this.reports = reports;
         this.nanoTime = nanoTime;

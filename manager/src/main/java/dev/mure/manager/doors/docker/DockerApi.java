@@ -25,43 +25,43 @@ public final class DockerApi {
             "services",
             "session", "swarm", "system", "tasks", "version", "volumes");
 
-    private final Routes routes = new Routes();
+    private final DockerRouter routes = new DockerRouter();
     private final String swarm;
 
     private DockerApi(String swarm) {
         this.swarm = swarm;
-        Engine.greet(routes);
+        SystemEndpoints.greet(routes);
     }
 
     /** That of a manager that is locked. */
     public static DockerApi locked() {
         DockerApi api = new DockerApi("locked");
-        new LockedSwarm().addTo(api.routes);
+        new LockedSwarmEndpoints().addTo(api.routes);
         return api;
     }
 
     /** @param random for ids and for the names of services that have none */
     public DockerApi(RandomGenerator random) {
         this("active/manager");
-        Requests requests = new Requests(random);
-        new Services(requests).addTo(routes);
-        new Tasks().addTo(routes);
-        new Nodes(requests).addTo(routes);
-        new Files(FileKind.FILE_KIND_SECRET, "secrets", requests).addTo(routes);
-        new Files(FileKind.FILE_KIND_CONFIG, "configs", requests).addTo(routes);
-        new Networks(requests).addTo(routes);
-        new Swarm(requests).addTo(routes);
-        new Logs().addTo(routes);
-        new Events().addTo(routes);
-        new Engine().addTo(routes);
+        RequestIdFactory requests = new RequestIdFactory(random);
+        new ServiceEndpoints(requests).addTo(routes);
+        new TaskEndpoints().addTo(routes);
+        new NodeEndpoints(requests).addTo(routes);
+        new FileEndpoints(FileKind.FILE_KIND_SECRET, "secrets", requests).addTo(routes);
+        new FileEndpoints(FileKind.FILE_KIND_CONFIG, "configs", requests).addTo(routes);
+        new NetworkEndpoints(requests).addTo(routes);
+        new SwarmEndpoints(requests).addTo(routes);
+        new LogEndpoints().addTo(routes);
+        new EventEndpoints().addTo(routes);
+        new SystemEndpoints().addTo(routes);
     }
 
     /**
      * What a path asks for, without the version that may stand before it; empty if it is no path of Docker's.
      *
-     * @throws DockerFault for a version that this does not speak
+     * @throws DockerApiException for a version that this does not speak
      */
-    public static Optional<List<String>> path(String path) throws DockerFault {
+    public static Optional<List<String>> path(String path) throws DockerApiException {
         Matcher versioned = VERSIONED.matcher(path);
         String rest = versioned.matches() ? versioned.group(3) : path;
         List<String> segments = List.of(rest.substring(Math.min(1, rest.length())).split("/"));
@@ -72,11 +72,11 @@ public final class DockerApi {
         String version = versioned.group(1) + '.' + minor;
         boolean first = versioned.group(1).equals("1");
         if (!first || minor > ApiVersions.NEWEST_MINOR) {
-            throw new DockerFault(400,
+            throw new DockerApiException(400,
                     "client version " + version + " is too new. Maximum supported API version is " + VERSION);
         }
         if (minor < ApiVersions.OLDEST_MINOR) {
-            throw new DockerFault(400, "client version " + version + " is too old. Minimum supported API version is 1."
+            throw new DockerApiException(400, "client version " + version + " is too old. Minimum supported API version is 1."
                     + ApiVersions.OLDEST_MINOR + ", please upgrade your client to a newer version");
         }
         return Optional.of(segments);
@@ -88,13 +88,13 @@ public final class DockerApi {
     }
 
     /** Never fails: what goes wrong is an answer too. */
-    public DockerAnswer answer(DockerRequest request) {
+    public DockerResponse answer(DockerRequest request) {
         try {
             return routes.find(request).answer(request);
-        } catch (DockerFault e) {
-            return DockerAnswer.of(e);
+        } catch (DockerApiException e) {
+            return DockerResponse.of(e);
         } catch (InvalidFieldException e) {
-            return DockerAnswer.of(DockerFault.of(e));
+            return DockerResponse.of(DockerApiException.of(e));
         }
     }
 }

@@ -8,7 +8,7 @@ import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.protobuf.Timestamp;
-import dev.mure.docker.Fields;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.node.Deadline;
 import dev.mure.v1.OutcomeUnknown;
@@ -40,10 +40,10 @@ import java.util.regex.Pattern;
  */
 public record DockerRequest(String method, List<String> path, Map<String, String> query, String registryLogin,
         String body,
-        Channel control, LastShown lastShown) {
+        Channel control, PollState lastShown) {
 
     /** A client that follows an update ends with the first error: so long it waits for managers to find a leader. */
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration PAUSE = Duration.ofMillis(200);
     /** Up to the year 5138. */
     private static final Pattern TIME = Pattern.compile("(\\d{1,11})(?:\\.(\\d{1,9}))?");
@@ -60,24 +60,24 @@ public record DockerRequest(String method, List<String> path, Map<String, String
     }
 
     /** The version of the object that was read before this change. */
-    long version(String kind) throws DockerFault {
+    long version(String kind) throws DockerApiException {
         String version = query.getOrDefault("version", "");
         try {
             return Long.parseUnsignedLong(version);
         } catch (NumberFormatException e) {
-            throw new DockerFault(400, "invalid " + kind + " version '" + version + "': expected a number");
+            throw new DockerApiException(400, "invalid " + kind + " version '" + version + "': expected a number");
         }
     }
 
     /** A time in seconds since 1970; empty if the client names none. */
-    Optional<Timestamp> time(String parameter) throws DockerFault {
+    Optional<Timestamp> time(String parameter) throws DockerApiException {
         String text = query.getOrDefault(parameter, "");
         if (text.isEmpty()) {
             return Optional.empty();
         }
         Matcher time = TIME.matcher(text);
         if (!time.matches()) {
-            throw new DockerFault(400,
+            throw new DockerApiException(400,
                     "invalid " + parameter + " '" + text + "': expected a time in seconds since 1970");
         }
         String decimals = Objects.requireNonNullElse(time.group(2), "");
@@ -87,18 +87,18 @@ public record DockerRequest(String method, List<String> path, Map<String, String
                 .build());
     }
 
-    Filters filters(String... known) throws DockerFault {
-        return Filters.parse(query.getOrDefault("filters", ""), Set.of(known));
+    ListFilters filters(String... known) throws DockerApiException {
+        return ListFilters.parse(query.getOrDefault("filters", ""), Set.of(known));
     }
 
     /** The body. */
-    Fields fields() throws DockerFault {
-        return new Fields(object(body, "request body"));
+    JsonObjectReader fields() throws DockerApiException {
+        return new JsonObjectReader(object(body, "request body"));
     }
 
-    static JsonObject object(String text, String what) throws DockerFault {
+    static JsonObject object(String text, String what) throws DockerApiException {
         if (text.isBlank()) {
-            throw new DockerFault(400, "invalid JSON: got EOF while reading " + what);
+            throw new DockerApiException(400, "invalid JSON: got EOF while reading " + what);
         }
         try {
             JsonReader reader = new JsonReader(new StringReader(text));
@@ -110,21 +110,21 @@ public record DockerRequest(String method, List<String> path, Map<String, String
         } catch (JsonParseException | IOException e) {
             // The library's own words are about Java.
         }
-        throw new DockerFault(400, "invalid JSON: the " + what + " must be one object");
+        throw new DockerApiException(400, "invalid JSON: the " + what + " must be one object");
     }
 
     /**
      * Calls the Control API. Where managers are between two leaders, or one was lost with the answer, the same request is sent again: it has an id by
      * which nothing is done twice.
      */
-    <Q, R> R call(MethodDescriptor<Q, R> rpc, Q request) throws DockerFault {
-        Deadline patience = Deadline.in(PATIENCE);
+    <Q, R> R call(MethodDescriptor<Q, R> rpc, Q request) throws DockerApiException {
+        Deadline timeout = Deadline.in(TIMEOUT);
         while (true) {
             try {
                 return ClientCalls.blockingUnaryCall(control, rpc, CallOptions.DEFAULT, request);
             } catch (StatusRuntimeException e) {
-                if (!mayPass(e) || patience.isOver()) {
-                    throw DockerFault.of(e.getStatus());
+                if (!mayPass(e) || timeout.isOver()) {
+                    throw DockerApiException.of(e.getStatus());
                 }
             }
             pause();
@@ -132,11 +132,11 @@ public record DockerRequest(String method, List<String> path, Map<String, String
     }
 
     /** For a moment, before something is asked again. */
-    static void pause() throws DockerFault {
+    static void pause() throws DockerApiException {
         try {
             Thread.sleep(PAUSE);
         } catch (InterruptedException e) {
-            throw DockerFault.of(Statuses.interrupted().getStatus());
+            throw DockerApiException.of(Statuses.interrupted().getStatus());
         }
     }
 

@@ -2,7 +2,7 @@ package dev.mure.manager.doors.docker;
 
 import dev.mure.docker.NetworkDocument;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.ServiceView;
@@ -27,13 +27,13 @@ record IngressAddresses(SortedMap<String, String> byNode) {
     private static final String NETWORK = "ingress";
 
     /** Lists the nodes only if one of the services needs them. */
-    static IngressAddresses of(DockerRequest request, Collection<ServiceView> services) throws DockerFault {
+    static IngressAddresses of(DockerRequest request, Collection<ServiceView> services) throws DockerApiException {
         SortedMap<String, String> byNode = new TreeMap<>();
         if (services.stream().anyMatch(IngressAddresses::onlyPublishes)) {
-            for (NodeView view : Nodes.all(request)) {
+            for (NodeView view : NodeEndpoints.all(request)) {
                 Node node = view.getNode();
                 if (TaskStates.passesOn(node)) {
-                    cidr(Nodes.address(node)).ifPresent(address -> byNode.put(node.getId(), address));
+                    cidr(NodeEndpoints.address(node)).ifPresent(address -> byNode.put(node.getId(), address));
                 }
             }
         }
@@ -61,27 +61,27 @@ record IngressAddresses(SortedMap<String, String> byNode) {
         return onlyPublishes(service) ? byNode.values().stream().findFirst() : Optional.empty();
     }
 
-    Document addTo(Document document, ServiceView service) {
+    TemplateObject addTo(TemplateObject document, ServiceView service) {
         virtualIp(service).ifPresent(address -> {
             // A copy, since the original omits this field from its JSON.
-            Document endpoint = new Document();
+            TemplateObject endpoint = new TemplateObject();
             document.object("Endpoint").shown().forEach(endpoint::put);
-            endpoint.put("VirtualIPs", List.of(new Document().put("NetworkID", NETWORK).put("Addr", address)));
+            endpoint.put("VirtualIPs", List.of(new TemplateObject().put("NetworkID", NETWORK).put("Addr", address)));
             document.put("Endpoint", endpoint);
         });
         return document;
     }
 
-    Document addTo(Document document, Task task, ServiceView service) {
+    TemplateObject addTo(TemplateObject document, Task task, ServiceView service) {
         String address = byNode.get(task.getNodeId());
         if (address == null || !onlyPublishes(service) || task.getAddressesCount() > 0 || TaskStates.ended(task)) {
             return document;
         }
-        Document network = new Document().put("ID", NETWORK).put("Spec", new Document()
+        TemplateObject network = new TemplateObject().put("ID", NETWORK).put("Spec", new TemplateObject()
                 .put("Name", NETWORK)
                 .put("Ingress", true)
                 .put("Scope", NetworkDocument.SCOPE));
         return document.put("NetworksAttachments",
-                List.of(new Document().put("Network", network).put("Addresses", List.of(address))));
+                List.of(new TemplateObject().put("Network", network).put("Addresses", List.of(address))));
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.docker;
 
-import dev.mure.docker.Fields;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.RegistryLogin;
@@ -14,11 +14,11 @@ final class RegistryAuth {
     private RegistryAuth() {}
 
     /** For the registry of that image; empty if there is none, or none in it. */
-    static Optional<RegistryLogin> of(DockerRequest request, String image) throws DockerFault, InvalidFieldException {
+    static Optional<RegistryLogin> of(DockerRequest request, String image) throws DockerApiException, InvalidFieldException {
         if (request.registryLogin().isEmpty()) {
             return Optional.empty();
         }
-        Fields fields = new Fields(DockerRequest.object(decoded(request.registryLogin()), "X-Registry-Auth header"));
+        JsonObjectReader fields = new JsonObjectReader(DockerRequest.object(decoded(request.registryLogin()), "X-Registry-Auth header"));
         RegistryLogin login = RegistryLogin.newBuilder()
                 .setRegistry(ImageName.parse(image).registry())
                 .setUsername(fields.text("username"))
@@ -30,13 +30,13 @@ final class RegistryAuth {
                 : Optional.of(login);
     }
 
-    private static String decoded(String header) throws DockerFault {
+    private static String decoded(String header) throws DockerApiException {
         try {
             // Some clients use the other alphabet.
             return new String(Base64.getUrlDecoder().decode(header.replace('+', '-').replace('/', '_')),
                     StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            throw new DockerFault(400, "the X-Registry-Auth header is not base64");
+            throw new DockerApiException(400, "the X-Registry-Auth header is not base64");
         }
     }
 }

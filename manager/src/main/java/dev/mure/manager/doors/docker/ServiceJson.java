@@ -4,7 +4,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.docker.RoundTrip;
 import dev.mure.docker.ServiceDocument;
 import dev.mure.docker.SpecJson;
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.DockerServiceView;
 import dev.mure.v1.DockerSpec;
 import dev.mure.v1.NetworkView;
@@ -21,11 +21,11 @@ final class ServiceJson {
 
     private ServiceJson() {}
 
-    static Document of(ServiceView service, List<NetworkView> networks, boolean insertDefaults) {
+    static TemplateObject of(ServiceView service, List<NetworkView> networks, boolean insertDefaults) {
         int slots = service.getDesiredTasks();
         ServiceView.Builder shown = service.toBuilder().setSpec(RoundTrip.shown(service.getSpec(), slots));
         updateStatus(service).ifPresentOrElse(shown::setRollout, shown::clearRollout);
-        Document document = ServiceDocument.of(shown.build(), networks);
+        TemplateObject document = ServiceDocument.of(shown.build(), networks);
         DockerServiceView docker = service.getDocker();
         SpecJson spec = spec(docker.getCurrent(), slots, insertDefaults);
         Map<String, @Nullable Object> tree = spec.tree();
@@ -33,7 +33,7 @@ final class ServiceJson {
         if (docker.hasPrevious()) {
             document.put("PreviousSpec", spec(docker.getPrevious(), slots, false).tree());
         }
-        Document endpoint = document.object("Endpoint");
+        TemplateObject endpoint = document.object("Endpoint");
         if (endpoint.shown().size() == 1) {
             // A swarm fills it in only when it allocates a port or an address.
             endpoint.put("Spec", Map.of());
@@ -43,8 +43,8 @@ final class ServiceJson {
         }
         if (service.getSpec().hasReplicatedJob() || service.getSpec().hasGlobalJob()) {
             long run = service.getJobRun() == 0 ? service.getRevision() : service.getJobRun();
-            document.put("JobStatus", new Document()
-                    .put("JobIteration", new Document().put("Index", run))
+            document.put("JobStatus", new TemplateObject()
+                    .put("JobIteration", new TemplateObject().put("Index", run))
                     .put("LastExecution", DockerText.of(service.getMeta().getUpdatedAt())));
         }
         return document;

@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.docker;
 
-import dev.mure.node.template.Document;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.trust.Certificates;
 import dev.mure.v1.RootView;
 import java.security.cert.CertificateException;
@@ -14,7 +14,7 @@ final class TlsInfo {
 
     private TlsInfo() {}
 
-    static Document of(RootView root) {
+    static TemplateObject of(RootView root) {
         byte[] der = root.getCertificate().toByteArray();
         X509Certificate certificate;
         try {
@@ -23,7 +23,7 @@ final class TlsInfo {
             throw new IllegalStateException("the cluster's root is no certificate", e);
         }
         Base64.Encoder base64 = Base64.getEncoder();
-        return new Document()
+        return new TemplateObject()
                 .put("TrustRoot", "-----BEGIN CERTIFICATE-----\n"
                         + Base64.getMimeEncoder(LINE, new byte[]{'\n'}).encodeToString(der)
                         + "\n-----END CERTIFICATE-----\n")

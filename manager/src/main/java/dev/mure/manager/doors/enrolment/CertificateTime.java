@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.enrolment;
 
 import dev.mure.features.BuildTime;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -12,11 +12,11 @@ public final class CertificateTime {
     private CertificateTime() {}
 
     /** Now, unless the clock can't be right. */
-    public static Instant now(InstantSource wallTime) throws Refusal {
+    public static Instant now(InstantSource wallTime) throws RejectedException {
         Instant now = wallTime.instant();
         Optional<String> objection = BuildTime.objectionTo(now);
         if (objection.isPresent()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                     "where the manager runs that leads, " + objection.get());
         }
         return now;

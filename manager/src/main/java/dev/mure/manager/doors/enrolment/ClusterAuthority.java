@@ -2,7 +2,7 @@ package dev.mure.manager.doors.enrolment;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.Certificates;
@@ -22,10 +22,10 @@ import java.util.stream.Stream;
 public record ClusterAuthority(Cluster cluster) {
 
     /** That of a state. */
-    public static ClusterAuthority of(ClusterState state) throws Refusal {
+    public static ClusterAuthority of(ClusterState state) throws RejectedException {
         return new ClusterAuthority(state.cluster()
                 .filter(Cluster::hasTrust)
-                .orElseThrow(() -> new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "this cluster is not initialised yet")));
     }
 
@@ -33,7 +33,7 @@ public record ClusterAuthority(Cluster cluster) {
         return cluster.getId();
     }
 
-    public JoinToken token(NodeRole role) throws Refusal {
+    public JoinToken token(NodeRole role) throws RejectedException {
         return JoinToken.of(root(), switch (role) {
             case WORKER -> trust().getWorkerSecret();
             case MANAGER -> trust().getManagerSecret();
@@ -41,7 +41,7 @@ public record ClusterAuthority(Cluster cluster) {
     }
 
     /** What a token lets a node be; empty if it is not one of this cluster's present tokens. */
-    Optional<NodeRole> roleOf(JoinToken token) throws Refusal {
+    Optional<NodeRole> roleOf(JoinToken token) throws RejectedException {
         boolean pins = token.pins(root());
         boolean worker = token.hasSecret(trust().getWorkerSecret());
         boolean manager = token.hasSecret(trust().getManagerSecret());
@@ -51,18 +51,18 @@ public record ClusterAuthority(Cluster cluster) {
     }
 
     /** Who signs: while the root is replaced that is the new one. */
-    public CertificateAuthority authority() throws Refusal {
+    public CertificateAuthority authority() throws RejectedException {
         return trust().hasRotation()
                 ? parse(trust().getRotation().getRootCertificate(), trust().getRotation().getRootKey())
                 : trusted();
     }
 
     /** The authority that all nodes trust. */
-    CertificateAuthority trusted() throws Refusal {
+    CertificateAuthority trusted() throws RejectedException {
         return parse(trust().getRootCertificate(), trust().getRootKey());
     }
 
-    private static CertificateAuthority parse(ByteString root, ByteString key) throws Refusal {
+    private static CertificateAuthority parse(ByteString root, ByteString key) throws RejectedException {
         try {
             return CertificateAuthority.parse(root.toByteArray(), key.toByteArray());
         } catch (GeneralSecurityException e) {
@@ -102,7 +102,7 @@ public record ClusterAuthority(Cluster cluster) {
                 : CertificateAuthority.NODE_LIFETIME;
     }
 
-    private RootCertificate root() throws Refusal {
+    private RootCertificate root() throws RejectedException {
         try {
             return RootCertificate.parse(trust().getRootCertificate().toByteArray());
         } catch (GeneralSecurityException e) {
@@ -114,8 +114,8 @@ public record ClusterAuthority(Cluster cluster) {
         return cluster.getTrust();
     }
 
-    private static Refusal unreadable(GeneralSecurityException e) {
-        return new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+    private static RejectedException unreadable(GeneralSecurityException e) {
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                 "the cluster's certificate authority can't be read: " + e.getMessage());
     }
 
@@ -128,12 +128,12 @@ public record ClusterAuthority(Cluster cluster) {
     }
 
     /** The role that a client or a stored object names. */
-    public static NodeRole role(CertificateRole role) throws Refusal {
+    public static NodeRole role(CertificateRole role) throws RejectedException {
         return switch (role) {
             case CERTIFICATE_ROLE_WORKER -> NodeRole.WORKER;
             case CERTIFICATE_ROLE_MANAGER -> NodeRole.MANAGER;
             case CERTIFICATE_ROLE_UNSPECIFIED, UNRECOGNIZED ->
-                    throw new Refusal(Refusal.Kind.INVALID, "role: must be WORKER or MANAGER");
+                    throw new RejectedException(RejectedException.Kind.INVALID, "role: must be WORKER or MANAGER");
         };
     }
 }

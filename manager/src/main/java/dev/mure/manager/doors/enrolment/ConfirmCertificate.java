@@ -2,10 +2,10 @@ package dev.mure.manager.doors.enrolment;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.planning.RootExchange;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.planning.RootRotationRule;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ConfirmCertificateResponse;
 import dev.mure.v1.EnrolNode;
@@ -25,13 +25,13 @@ record ConfirmCertificate(String nodeId, ByteString rootDigest) implements Decis
     private static final int DIGEST_BYTES = 32;
 
     @Override
-    public Decided<ConfirmCertificateResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<ConfirmCertificateResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.require(rootDigest.size() == DIGEST_BYTES,
                 "root digest: must have " + DIGEST_BYTES + " bytes");
-        return new Decided<>(
+        return new DecisionResult<>(
                 pending.node(nodeId)
                         .filter(Node::hasEnrolment)
-                        .filter(node -> !RootExchange.usesCertificateOf(node, rootDigest))
+                        .filter(node -> !RootRotationRule.usesCertificateOf(node, rootDigest))
                         .map(node -> List.of(noted(node)))
                         .orElse(List.of()),
                 Optional.empty(), ConfirmCertificateResponse.getDefaultInstance());

@@ -5,9 +5,9 @@ import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.RandomId;
 import dev.mure.spec.SpecValidation;
@@ -34,12 +34,12 @@ import java.util.Optional;
  */
 record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certificateRequest, Caller caller)
         implements
-            Decision<Enrolled> {
+            Decision<EnrolmentResult> {
 
     private static final int MAX_NAME = 255;
 
     @Override
-    public Decided<Enrolled> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<EnrolmentResult> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
         NodeRole allowed = allowedRole(authority);
         RequestChecks.require(RandomId.isId(request.getNodeId()),
@@ -52,14 +52,14 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         Optional<Node> known = pending.node(request.getNodeId());
         ByteString digest = ByteString.copyFrom(certificateRequest.keyDigest());
         if (known.isPresent() && !mayComeBack(known.get(), digest)) {
-            throw new Refusal(Refusal.Kind.ALREADY_EXISTS, "node " + request.getNodeId()
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "node " + request.getNodeId()
                     + " is in the cluster already, with another key: bring its certificates back, or join with an"
                     + " empty data folder");
         }
         NodeRole role = known.filter(EnrolWithToken::isManager).isPresent() ? NodeRole.MANAGER : wantedRole(allowed);
         RequestChecks.require(role == NodeRole.WORKER || allowed == NodeRole.MANAGER || !wantsToManage(),
                 "the join token is one for workers: get another with 'mure swarm join-token manager'");
-        NodeEnrolment enrolment = Enrolled.noted(known, role, digest);
+        NodeEnrolment enrolment = EnrolmentResult.noted(known, role, digest);
         List<Mutation> mutations = known.filter(node -> node.getEnrolment().equals(enrolment)).isPresent()
                 ? List.of()
                 : List.of(Mutation.newBuilder()
@@ -68,8 +68,8 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
                                 .setName(request.getNodeName())
                                 .setEnrolment(enrolment))
                         .build());
-        return new Decided<>(mutations, Optional.empty(),
-                new Enrolled(new NodeIdentity(request.getNodeId(), role, authority.clusterId()), authority,
+        return new DecisionResult<>(mutations, Optional.empty(),
+                new EnrolmentResult(new NodeIdentity(request.getNodeId(), role, authority.clusterId()), authority,
                         IssueCertificateResponse.newBuilder()
                                 .setClusterId(authority.clusterId())
                                 .setClusterEpoch(authority.cluster().getEpoch())
@@ -82,13 +82,13 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
     }
 
     /** No more than it asks for: an agent with a manager's token is a worker all the same. */
-    private NodeRole wantedRole(NodeRole allowed) throws Refusal {
+    private NodeRole wantedRole(NodeRole allowed) throws RejectedException {
         return request.getRole() == CertificateRole.CERTIFICATE_ROLE_UNSPECIFIED
                 ? allowed
                 : ClusterAuthority.role(request.getRole());
     }
 
-    private NodeRole allowedRole(ClusterAuthority authority) throws Refusal {
+    private NodeRole allowedRole(ClusterAuthority authority) throws RejectedException {
         try {
             Optional<NodeRole> role = authority.roleOf(JoinToken.parse(request.getToken()));
             if (role.isPresent()) {
@@ -97,7 +97,7 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         } catch (IllegalArgumentException e) {
             // The same answer: whoever has no token need not know why.
         }
-        throw new Refusal(Refusal.Kind.INVALID, "a valid join token is necessary to join this cluster: get one with"
+        throw new RejectedException(RejectedException.Kind.INVALID, "a valid join token is necessary to join this cluster: get one with"
                 + " 'mure swarm join-token worker|manager' on a manager");
     }
 

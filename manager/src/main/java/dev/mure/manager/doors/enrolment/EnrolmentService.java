@@ -1,18 +1,18 @@
 package dev.mure.manager.doors.enrolment;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.doors.api.Answering;
+import dev.mure.manager.doors.api.UnaryHandler;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.trust.CertificateRequest;
 import dev.mure.trust.Certificates;
-import dev.mure.trust.Enrolment;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.RootCertificate;
 import dev.mure.v1.ConfirmCertificateRequest;
@@ -58,11 +58,11 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
 
     @Override
     public void issueCertificate(IssueCertificateRequest request, StreamObserver<IssueCertificateResponse> out) {
-        Answering.answer(out, () -> {
+        UnaryHandler.answer(out, () -> {
             CertificateRequest wanted = parse(request.getCertificateRequest());
             Instant now = CertificateTime.now(wallTime);
-            Enrolled enrolled = decisions.commit(request.getToken().isEmpty()
-                    ? new ReturnOfNode(request.getNodeId(), wanted)
+            EnrolmentResult enrolled = decisions.commit(request.getToken().isEmpty()
+                    ? new RejoinNode(request.getNodeId(), wanted)
                     : new EnrolWithToken(request, wanted, Caller.current()), LeaderForwarding.timeLeft());
             return enrolled.answer()
                     .toBuilder()
@@ -76,14 +76,14 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
 
     @Override
     public void renewCertificate(RenewCertificateRequest request, StreamObserver<RenewCertificateResponse> out) {
-        Answering.answer(out, () -> renewed(request.getCertificateRequest(), Caller.current()));
+        UnaryHandler.answer(out, () -> renewed(request.getCertificateRequest(), Caller.current()));
     }
 
     @Override
     public void confirmCertificate(ConfirmCertificateRequest request,
             StreamObserver<ConfirmCertificateResponse> out) {
         ConfirmCertificate confirmation = new ConfirmCertificate(Caller.current().nodeId(), request.getRootDigest());
-        Answering.answer(out, () -> decisions.commit(confirmation, LeaderForwarding.timeLeft()));
+        UnaryHandler.answer(out, () -> decisions.commit(confirmation, LeaderForwarding.timeLeft()));
     }
 
     /**
@@ -95,7 +95,7 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
         try {
             ConfirmCertificateResponse _ = decisions.commit(
                     new ConfirmCertificate(self.nodeId(), ByteString.copyFrom(root.digest())), OWN_CONFIRMATION);
-        } catch (Refusal | NotLeadingException | OutcomeUnknownException e) {
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             throw new IOException(Statuses.line(e), e);
         }
     }
@@ -104,11 +104,11 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     public void getStanding(GetStandingRequest request, StreamObserver<GetStandingResponse> out) {
         String nodeId = Caller.current().nodeId();
         // Decided on, so that a manager that leads no longer does not answer.
-        Answering.answer(out, () -> decisions.commit((pending, now) -> Decided.unchanged(
+        UnaryHandler.answer(out, () -> decisions.commit((pending, now) -> DecisionResult.unchanged(
                 GetStandingResponse.newBuilder()
-                        .setStanding(WantedMembership.of(pending, nodeId).orElseThrow(() -> new Refusal(
-                                Refusal.Kind.NOT_FOUND, "node " + nodeId + " is not in the cluster")))
-                        .addAllManagerAddresses(WantedMembership.managers(pending))
+                        .setStanding(DesiredMembership.of(pending, nodeId).orElseThrow(() -> new RejectedException(
+                                RejectedException.Kind.NOT_FOUND, "node " + nodeId + " is not in the cluster")))
+                        .addAllManagerAddresses(DesiredMembership.managers(pending))
                         .setManagerAwaited(
                                 !pending.isWorker(nodeId) && pending.node(nodeId).filter(Node::hasManager).isEmpty())
                         .build()),
@@ -118,10 +118,10 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     @Override
     public void leaveCluster(LeaveClusterRequest request, StreamObserver<LeaveClusterResponse> out) {
         String nodeId = Caller.current().nodeId();
-        Answering.answer(out, () -> decisions.commit((pending, now) -> {
+        UnaryHandler.answer(out, () -> decisions.commit((pending, now) -> {
             Optional<Node> manager = pending.node(nodeId).filter(node -> node.hasManager() && !node.getLeaving());
             if (manager.isPresent()) {
-                throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "node " + manager.get().getName()
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + manager.get().getName()
                         + " is a manager as well: have its manager leave, and the agent leaves with it");
             }
             return new LeaveCluster(nodeId, request.getEnded()).decide(pending, now);
@@ -129,10 +129,10 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     }
 
     private RenewCertificateResponse renewed(ByteString request, Caller caller)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         CertificateRequest wanted = parse(request);
         Instant now = CertificateTime.now(wallTime);
-        Enrolled enrolled = decisions.commit(new RenewEnrolment(wanted, caller), LeaderForwarding.timeLeft());
+        EnrolmentResult enrolled = decisions.commit(new RenewEnrolment(wanted, caller), LeaderForwarding.timeLeft());
         return RenewCertificateResponse.newBuilder()
                 .setCertificate(certificate(wanted, enrolled, now))
                 .setRootCertificate(enrolled.authority().signingRoot())
@@ -147,26 +147,26 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
      *
      * @throws IOException with one line that says why there is none
      */
-    public Enrolment.Signed renewOwn(byte[] request, NodeIdentity self) throws IOException, InterruptedException {
+    public CertificateEnroller.Signed renewOwn(byte[] request, NodeIdentity self) throws IOException, InterruptedException {
         try {
             RenewCertificateResponse answer = renewed(ByteString.copyFrom(request), Caller.of(self));
-            return Enrolment.Signed.parse(answer.getCertificate().toByteArray(),
+            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
                     answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
                     answer.getCrossCertificate().toByteArray());
-        } catch (Refusal | NotLeadingException | OutcomeUnknownException e) {
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             throw new IOException(Statuses.line(e), e);
         }
     }
 
-    private static CertificateRequest parse(ByteString der) throws Refusal {
+    private static CertificateRequest parse(ByteString der) throws RejectedException {
         try {
             return CertificateRequest.parse(der.toByteArray());
         } catch (IllegalArgumentException e) {
-            throw new Refusal(Refusal.Kind.INVALID, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
         }
     }
 
-    private ByteString certificate(CertificateRequest wanted, Enrolled enrolled, Instant now) throws Refusal {
+    private ByteString certificate(CertificateRequest wanted, EnrolmentResult enrolled, Instant now) throws RejectedException {
         return ByteString.copyFrom(Certificates.encoded(enrolled.authority()
                 .authority()
                 .issue(wanted.publicKey(), enrolled.identity(), wanted.names(), enrolled.authority().lifetime(), random,

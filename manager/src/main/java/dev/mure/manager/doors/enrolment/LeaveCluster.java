@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.enrolment;
 
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -23,10 +23,10 @@ import java.util.Optional;
 public record LeaveCluster(String nodeId, boolean ended) implements Decision<LeaveClusterResponse> {
 
     @Override
-    public Decided<LeaveClusterResponse> decide(ClusterState pending, long nowMillis) {
+    public DecisionResult<LeaveClusterResponse> decide(ClusterState pending, long nowMillis) {
         Optional<Node> known = pending.node(nodeId);
         if (known.isEmpty()) {
-            return Decided.unchanged(LeaveClusterResponse.getDefaultInstance());
+            return DecisionResult.unchanged(LeaveClusterResponse.getDefaultInstance());
         }
         Node node = known.get();
         int tasks = (int) pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.ended(task)).count();
@@ -36,7 +36,7 @@ public record LeaveCluster(String nodeId, boolean ended) implements Decision<Lea
         } else if (ended && tasks == 0 && !node.hasManager()) {
             end(node, mutations);
         }
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 LeaveClusterResponse.newBuilder().setTasks(tasks).setManaged(node.hasManager()).build());
     }
 

@@ -3,9 +3,9 @@ package dev.mure.manager.doors.enrolment;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateRequest;
 import dev.mure.trust.NodeIdentity;
@@ -21,13 +21,13 @@ import java.util.Optional;
  * Notes the next key of a node that has a certificate, unless it was removed. The role is what the state says by then; a node that it
  * does not know, because the end of its history is lost, keeps the one that its certificate says.
  */
-record RenewEnrolment(CertificateRequest certificateRequest, Caller caller) implements Decision<Enrolled> {
+record RenewEnrolment(CertificateRequest certificateRequest, Caller caller) implements Decision<EnrolmentResult> {
 
     @Override
-    public Decided<Enrolled> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<EnrolmentResult> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
         if (pending.nodeRemoved(caller.nodeId())) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, Statuses.removedLine(caller.nodeId()));
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.removedLine(caller.nodeId()));
         }
         Optional<Node> known = pending.node(caller.nodeId());
         NodeRole role = role(known);
@@ -35,15 +35,15 @@ record RenewEnrolment(CertificateRequest certificateRequest, Caller caller) impl
                 .setEnrolNode(EnrolNode.newBuilder()
                         .setNodeId(caller.nodeId())
                         .setName(known.map(Node::getName).orElse(caller.nodeId()))
-                        .setEnrolment(Enrolled.noted(known, role,
+                        .setEnrolment(EnrolmentResult.noted(known, role,
                                 ByteString.copyFrom(certificateRequest.keyDigest()))))
                 .build();
-        return new Decided<>(List.of(noted), Optional.empty(),
-                new Enrolled(new NodeIdentity(caller.nodeId(), role, authority.clusterId()), authority,
+        return new DecisionResult<>(List.of(noted), Optional.empty(),
+                new EnrolmentResult(new NodeIdentity(caller.nodeId(), role, authority.clusterId()), authority,
                         IssueCertificateResponse.getDefaultInstance()));
     }
 
-    private NodeRole role(Optional<Node> known) throws Refusal {
+    private NodeRole role(Optional<Node> known) throws RejectedException {
         Optional<Node> enrolled = known.filter(Node::hasEnrolment);
         return enrolled.isPresent()
                 ? ClusterAuthority.role(enrolled.get().getEnrolment().getRole())

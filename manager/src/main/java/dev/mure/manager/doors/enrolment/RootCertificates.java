@@ -3,7 +3,7 @@ package dev.mure.manager.doors.enrolment;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.v1.RotateRootRequest;
 import java.time.Duration;
@@ -24,12 +24,12 @@ public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
 
     private static final Duration DEFAULT_GRACE = Duration.ofHours(1);
 
-    public RotateRoot rotate(RotateRootRequest request) throws Refusal {
+    public RotateRoot rotate(RotateRootRequest request) throws RejectedException {
         Instant now = CertificateTime.now(wallTime);
         return new RotateRoot(own(request), absentGrace(request), random, now);
     }
 
-    private Optional<CertificateAuthority> own(RotateRootRequest request) throws Refusal {
+    private Optional<CertificateAuthority> own(RotateRootRequest request) throws RejectedException {
         if (request.getRootCertificate().isEmpty() && request.getRootKey().isEmpty()) {
             return Optional.empty();
         }
@@ -37,11 +37,11 @@ public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
             return Optional.of(CertificateAuthority.ofOperator(request.getRootCertificate().toByteArray(),
                     request.getRootKey().toByteArray(), wallTime.instant()));
         } catch (IllegalArgumentException e) {
-            throw new Refusal(Refusal.Kind.INVALID, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
         }
     }
 
-    private static Duration absentGrace(RotateRootRequest request) throws Refusal {
+    private static Duration absentGrace(RotateRootRequest request) throws RejectedException {
         if (!request.hasAbsentGrace()) {
             return DEFAULT_GRACE;
         }

@@ -2,8 +2,8 @@ package dev.mure.manager.doors.enrolment;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.planning.RootExchange;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.planning.RootRotationRule;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.RootCertificate;
@@ -27,14 +27,14 @@ public final class RootViews {
     /** How it is at a state time. */
     public static RootView of(ClusterState state, long nowMillis) {
         ClusterTrust trust = state.cluster().map(Cluster::getTrust).orElse(ClusterTrust.getDefaultInstance());
-        List<Node> awaited = RootExchange.awaited(state);
-        List<Node> nodes = state.nodes().stream().filter(RootExchange::belongs).toList();
+        List<Node> awaited = RootRotationRule.awaited(state);
+        List<Node> nodes = state.nodes().stream().filter(RootRotationRule::belongs).toList();
         ByteString digest = digest(trust);
         RootView.Builder view = RootView.newBuilder()
                 .setCertificate(trust.getRootCertificate())
                 .setNodes(nodes.size())
                 .setNodesDone((int) nodes.stream()
-                        .filter(node -> RootExchange.usesCertificateOf(node, digest))
+                        .filter(node -> RootRotationRule.usesCertificateOf(node, digest))
                         .count());
         if (trust.hasRotation()) {
             RootRotation rotation = trust.getRotation();
@@ -52,7 +52,7 @@ public final class RootViews {
         try {
             RootCertificate root = ClusterAuthority.of(state).authority().root();
             return root.isGood(now) ? Optional.empty() : Optional.of(root.dates());
-        } catch (Refusal e) {
+        } catch (RejectedException e) {
             return Optional.empty(); // There is no cluster yet.
         }
     }

@@ -3,10 +3,10 @@ package dev.mure.manager.doors.enrolment;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.planning.RootExchange;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.planning.RootRotationRule;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.Certificates;
@@ -39,7 +39,7 @@ public record RotateRoot(Optional<CertificateAuthority> own, Duration absentGrac
             Decision<RotateRootResponse> {
 
     @Override
-    public Decided<RotateRootResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<RotateRootResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority present = ClusterAuthority.of(pending);
         requireThatAllCanFollow(pending);
         CertificateAuthority next =
@@ -65,20 +65,20 @@ public record RotateRoot(Optional<CertificateAuthority> own, Duration absentGrac
                 .toList();
         cluster.clearClientCertificates().addAllClientCertificates(certificates);
         List<Mutation> mutations = List.of(Mutation.newBuilder().setPutCluster(cluster).build());
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 RotateRootResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 
     /** A node of a build before this one would trust nobody who has a certificate of the new root. */
-    private static void requireThatAllCanFollow(ClusterState state) throws Refusal {
+    private static void requireThatAllCanFollow(ClusterState state) throws RejectedException {
         Optional<Node> silent = state.nodes()
                 .stream()
-                .filter(RootExchange::belongs)
+                .filter(RootRotationRule::belongs)
                 .filter(node -> node.hasManager() || node.getState() == NodeState.NODE_STATE_READY)
                 .filter(node -> node.getEnrolment().getRootDigest().isEmpty())
                 .findFirst();
         if (silent.isPresent()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "node " + silent.get().getName()
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + silent.get().getName()
                     + " has not said yet that it can follow: if it has just joined try again in a moment, else update"
                     + " Mure there first, or remove the node if it is gone");
         }

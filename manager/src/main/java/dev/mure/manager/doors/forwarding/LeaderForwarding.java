@@ -40,23 +40,23 @@ public final class LeaderForwarding implements ServerInterceptor {
     private static final Duration BEGINNING = Duration.ofMillis(250);
 
     private final Decisions decisions;
-    private final LeaderLink leader;
-    private final LeaderNews news;
+    private final LeaderClient leader;
+    private final LeaderChangeSignal news;
     private final Quorum quorum;
-    private final Duration patience;
+    private final Duration timeout;
 
     /**
      * That of one manager.
      *
      * @param quorum while it is lost nobody waits for a leader
-     * @param patience how long a request may wait for a leader
+     * @param timeout how long a request may wait for a leader
      */
-    public LeaderForwarding(Decisions decisions, LeaderLink leader, LeaderNews news, Quorum quorum, Duration patience) {
+    public LeaderForwarding(Decisions decisions, LeaderClient leader, LeaderChangeSignal news, Quorum quorum, Duration timeout) {
         this.decisions = decisions;
         this.leader = leader;
         this.news = news;
         this.quorum = quorum;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     @Override
@@ -105,8 +105,8 @@ public final class LeaderForwarding implements ServerInterceptor {
         }
 
         private Answer<R> answer(Q whole) throws InterruptedException {
-            boolean passedOn = headers.containsKey(LeaderLink.FORWARDED);
-            Deadline deadline = Deadline.in(waiting(passedOn ? BEGINNING : patience, timeLeft()));
+            boolean passedOn = headers.containsKey(LeaderClient.FORWARDED);
+            Deadline deadline = Deadline.in(waiting(passedOn ? BEGINNING : timeout, timeLeft()));
             while (true) {
                 int seen = news.latest();
                 String why;
@@ -123,13 +123,13 @@ public final class LeaderForwarding implements ServerInterceptor {
                     why = "this manager is elected and has not begun";
                 } else {
                     switch (leader.passOn(call.getMethodDescriptor(), whole, timeLeft())) {
-                        case LeaderLink.Outcome.Answered<R>(R message) -> {
+                        case LeaderClient.Outcome.Answered<R>(R message) -> {
                             return new Answer<>(new Metadata(), Optional.of(message), Status.OK, new Metadata());
                         }
-                        case LeaderLink.Outcome.Failed<R>(Status status, Metadata trailers) -> {
+                        case LeaderClient.Outcome.Failed<R>(Status status, Metadata trailers) -> {
                             return new Answer<>(new Metadata(), Optional.empty(), status, trailers);
                         }
-                        case LeaderLink.Outcome.NotTaken<R>(String reason) -> why = reason;
+                        case LeaderClient.Outcome.NotTaken<R>(String reason) -> why = reason;
                     }
                 }
                 Optional<String> lost = quorum.lost();
@@ -166,9 +166,9 @@ public final class LeaderForwarding implements ServerInterceptor {
      * How long a request waits for a leader, or for something else without which it is refused. A quarter of the caller's time is
      * left to it, so that it hears that nothing was done instead of giving up without knowing.
      */
-    public static Duration waiting(Duration patience, Duration timeLeft) {
+    public static Duration waiting(Duration timeout, Duration timeLeft) {
         Duration most = timeLeft.dividedBy(4).multipliedBy(3);
-        return patience.compareTo(most) < 0 ? patience : most;
+        return timeout.compareTo(most) < 0 ? timeout : most;
     }
 
     /** Time that the caller still gives. */

@@ -31,8 +31,8 @@ public final class LeaderReads implements ClusterReads {
 
     private final Decisions decisions;
     private final ReadIndex readIndex;
-    private final LeaderLink leader;
-    private final LeaderNews news;
+    private final LeaderClient leader;
+    private final LeaderChangeSignal news;
     private final AppliedState state;
     private final Quorum quorum;
     private final Duration patience;
@@ -42,23 +42,23 @@ public final class LeaderReads implements ClusterReads {
      *
      * @param readIndex this manager's own barrier, asked while it leads
      * @param quorum while it is lost no read waits for a leader
-     * @param patience how long a read may wait for a leader
+     * @param timeout how long a read may wait for a leader
      */
-    public LeaderReads(Decisions decisions, ReadIndex readIndex, LeaderLink leader, LeaderNews news,
-            AppliedState state, Quorum quorum, Duration patience) {
+    public LeaderReads(Decisions decisions, ReadIndex readIndex, LeaderClient leader, LeaderChangeSignal news,
+            AppliedState state, Quorum quorum, Duration timeout) {
         this.decisions = decisions;
         this.readIndex = readIndex;
         this.leader = leader;
         this.news = news;
         this.state = state;
         this.quorum = quorum;
-        this.patience = patience;
+        this.patience = timeout;
     }
 
     @Override
     public ClusterState linearizable(Duration timeout) throws StatusException, InterruptedException {
         Deadline end = Deadline.in(timeout);
-        Deadline patienceEnd = Deadline.in(LeaderForwarding.waiting(patience, timeout));
+        Deadline timeoutEnd = Deadline.in(LeaderForwarding.waiting(patience, timeout));
         while (true) {
             int seen = news.latest();
             String why;
@@ -72,7 +72,7 @@ public final class LeaderReads implements ClusterReads {
             if (lost.isPresent()) {
                 throw Statuses.quorumLost(lost.get());
             }
-            if (patienceEnd.isOver()) {
+            if (timeoutEnd.isOver()) {
                 throw Status.UNAVAILABLE.withDescription("no leader: " + why + "; try again, or ask for a stale answer")
                         .asException(new Metadata());
             }
@@ -101,10 +101,10 @@ public final class LeaderReads implements ClusterReads {
         }
         return switch (leader.ask(PeerGrpc.getGetReadIndexMethod(), GetReadIndexRequest.getDefaultInstance(),
                 timeout)) {
-            case LeaderLink.Outcome.Answered<GetReadIndexResponse>(GetReadIndexResponse answer) -> answer.getIndex();
-            case LeaderLink.Outcome.Failed<GetReadIndexResponse>(Status status, Metadata trailers) ->
+            case LeaderClient.Outcome.Answered<GetReadIndexResponse>(GetReadIndexResponse answer) -> answer.getIndex();
+            case LeaderClient.Outcome.Failed<GetReadIndexResponse>(Status status, Metadata trailers) ->
                     throw new NotLeadingException("the leader did not confirm the read: " + status.getCode());
-            case LeaderLink.Outcome.NotTaken<GetReadIndexResponse>(String why) -> throw new NotLeadingException(why);
+            case LeaderClient.Outcome.NotTaken<GetReadIndexResponse>(String why) -> throw new NotLeadingException(why);
         };
     }
 }

@@ -24,7 +24,7 @@ public final class ManagerChannels implements AutoCloseable {
 
     private static final Duration UNUSED_AFTER = Duration.ofMinutes(5);
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
-    /** The least that the library allows. What notices a dead manager sooner are the probes of {@link LeaderLink}. */
+    /** The least that the library allows. What notices a dead manager sooner are the probes of {@link LeaderClient}. */
     private static final Duration KEEPALIVE = Duration.ofSeconds(10);
     private static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(1);
 

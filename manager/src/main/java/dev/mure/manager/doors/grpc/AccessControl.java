@@ -5,7 +5,7 @@ import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.control.trust.ClientCertificates;
-import dev.mure.manager.doors.forwarding.LeaderLink;
+import dev.mure.manager.doors.forwarding.LeaderClient;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.PeerIdentity;
@@ -43,7 +43,7 @@ public final class AccessControl implements ServerInterceptor {
 
     private final AppliedState state;
     private final InstantSource wallTime;
-    private final UnknownCallers unknown;
+    private final AnonymousRateLimiter unknown;
     private final ConnectionCounts connections = new ConnectionCounts();
 
     /**
@@ -55,7 +55,7 @@ public final class AccessControl implements ServerInterceptor {
     public AccessControl(AppliedState state, InstantSource wallTime, LongSupplier nanoTime) {
         this.state = state;
         this.wallTime = wallTime;
-        unknown = new UnknownCallers(nanoTime);
+        unknown = new AnonymousRateLimiter(nanoTime);
     }
 
     /**
@@ -112,7 +112,7 @@ public final class AccessControl implements ServerInterceptor {
         Peer peer = Optional.ofNullable(call.getAttributes().get(PEER)).orElse(Peer.UNKNOWN);
         Caller shown = present(peer);
         Caller caller = caller(shown, headers);
-        if (!shown.equals(peer.caller) && headers.containsKey(LeaderLink.FORWARDED)) {
+        if (!shown.equals(peer.caller) && headers.containsKey(LeaderClient.FORWARDED)) {
             return refuseWhatWasPassedOn(call);
         }
         Optional<Status> objection = excess(call, peer).or(() -> objection(peer))
@@ -207,7 +207,7 @@ public final class AccessControl implements ServerInterceptor {
 
     private static Peer peer(Attributes attributes) {
         SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-        Peer nobody = Peer.at(UnknownCallers.who(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
+        Peer nobody = Peer.at(AnonymousRateLimiter.who(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
         try {
             return session == null ? nobody : Peer.of((X509Certificate) session.getPeerCertificates()[0]);
         } catch (SSLPeerUnverifiedException e) {

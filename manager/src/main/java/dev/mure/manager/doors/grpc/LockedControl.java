@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.grpc;
 
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.vault.UnlockKey;
 import dev.mure.manager.replication.vault.WrongUnlockKeyException;
 import dev.mure.v1.ControlGrpc;
@@ -53,10 +53,10 @@ public final class LockedControl extends ControlGrpc.ControlImplBase {
         try {
             lock.open(UnlockKey.parse(request.getUnlockKey()));
         } catch (IllegalArgumentException | WrongUnlockKeyException e) {
-            out.onError(Statuses.of(new Refusal(Refusal.Kind.INVALID, Statuses.line(e))));
+            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e))));
             return;
         } catch (IOException e) {
-            out.onError(Statuses.of(new Refusal(Refusal.Kind.FAILED_PRECONDITION, Statuses.line(e))));
+            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e))));
             return;
         }
         out.onNext(UnlockManagerResponse.getDefaultInstance());

@@ -2,7 +2,7 @@ package dev.mure.manager.doors.http;
 
 import com.google.protobuf.Message;
 import dev.mure.manager.doors.api.Caller;
-import dev.mure.manager.state.limits.Patience;
+import dev.mure.manager.state.limits.HttpTimeouts;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Context;
@@ -41,9 +41,9 @@ public final class ConnectBridge extends Handler.Abstract {
 
     private final Map<String, MethodDescriptor<Message, Message>> methods = new HashMap<>();
     private final List<String> servicePaths;
-    private final OwnCalls calls;
+    private final InProcessChannel calls;
     private final Callers callers;
-    private final Patience patience;
+    private final HttpTimeouts timeout;
 
     /** Finds out who makes a request. */
     public interface Callers {
@@ -56,11 +56,11 @@ public final class ConnectBridge extends Handler.Abstract {
         Caller of(Request request) throws StatusException;
     }
 
-    /** @param patience how long clients may take */
-    public ConnectBridge(OwnCalls calls, Callers callers, Patience patience) {
+    /** @param timeout how long clients may take */
+    public ConnectBridge(InProcessChannel calls, Callers callers, HttpTimeouts timeout) {
         this.calls = calls;
         this.callers = callers;
-        this.patience = patience;
+        this.timeout = timeout;
         servicePaths =
                 calls.services().stream().map(service -> '/' + service.getServiceDescriptor().getName() + '/').toList();
         for (ServerServiceDefinition service : calls.services()) {
@@ -80,11 +80,11 @@ public final class ConnectBridge extends Handler.Abstract {
         }
         MethodDescriptor<Message, Message> method = methods.get(path);
         if (method == null) {
-            JsonAnswer.error(response, callback, 404,
+            JsonResponse.error(response, callback, 404,
                     Status.UNIMPLEMENTED.withDescription("there is no method " + path));
         } else if (!request.getMethod().equals("POST")) {
             response.getHeaders().put(HttpHeader.ALLOW, "POST");
-            JsonAnswer.error(response, callback, 405, Status.UNIMPLEMENTED.withDescription(path + " takes POST only"));
+            JsonResponse.error(response, callback, 405, Status.UNIMPLEMENTED.withDescription(path + " takes POST only"));
         } else if (method.getType() == MethodType.UNARY) {
             unary(method, request, response, callback);
         } else if (method.getType() == MethodType.BIDI_STREAMING) {
@@ -97,7 +97,7 @@ public final class ConnectBridge extends Handler.Abstract {
 
     private void unary(MethodDescriptor<Message, Message> method, Request request, Response response,
             Callback callback) {
-        Optional<Codec> codec = Codec.ofContentType(contentType(request), "application/");
+        Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/");
         if (codec.isEmpty()) {
             unsupported(response, callback, "application/proto or application/json");
             return;
@@ -107,26 +107,26 @@ public final class ConnectBridge extends Handler.Abstract {
             Channel caller = calls.as(callers.of(request));
             requireIdentity(request, "Content-Encoding");
             CallOptions options = options(request);
-            Message message = parse(codec.get(), RequestBody.read(request, patience.body()), method);
+            Message message = parse(codec.get(), RequestBody.read(request, timeout.body()), method);
             body = codec.get().write(ClientCalls.blockingUnaryCall(caller, method, options, message));
         } catch (StatusException e) {
-            JsonAnswer.error(response, callback, e.getStatus());
+            JsonResponse.error(response, callback, e.getStatus());
             return;
         } catch (StatusRuntimeException e) {
-            JsonAnswer.error(response, callback, ConnectError.of(e.getStatus(), e.getTrailers()));
+            JsonResponse.error(response, callback, ConnectErrorBody.of(e.getStatus(), e.getTrailers()));
             return;
         } catch (IOException e) {
-            JsonAnswer.error(response, callback,
+            JsonResponse.error(response, callback,
                     Status.INTERNAL.withDescription("the answer can't be written: " + e.getMessage()));
             return;
         }
-        JsonAnswer.send(response, TimeLimit.until(callback, request, patience.answer()), 200,
+        JsonResponse.send(response, ConnectionTimeout.until(callback, request, timeout.answer()), 200,
                 "application/" + codec.get().id(), body);
     }
 
     private void streaming(MethodDescriptor<Message, Message> method, Request request, Response response,
             Callback callback) {
-        Optional<Codec> codec = Codec.ofContentType(contentType(request), "application/connect+");
+        Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/connect+");
         if (codec.isEmpty()) {
             unsupported(response, callback, "application/connect+proto or application/connect+json");
             return;
@@ -142,19 +142,19 @@ public final class ConnectBridge extends Handler.Abstract {
             requireIdentity(request, "Connect-Content-Encoding");
             CallOptions options = options(request);
             Message message = parse(codec.get(),
-                    RequestBody.onlyEnvelope(RequestBody.read(request, patience.body())), method);
-            ClientGone.watch(request, () -> context.cancel(new IOException("the client has gone")));
+                    RequestBody.onlyEnvelope(RequestBody.read(request, timeout.body())), method);
+            DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client has gone")));
             Iterator<Message> messages =
                     context.call(() -> ClientCalls.blockingServerStreamingCall(caller, method, options, message));
-            StreamBody body = new StreamBody(response, patience.message());
+            StreamBody body = new StreamBody(response, timeout.message());
             while (messages.hasNext()) {
-                body.write(Envelope.of(Envelope.MESSAGE, codec.get().write(messages.next())));
+                body.write(StreamFrame.of(StreamFrame.MESSAGE, codec.get().write(messages.next())));
             }
             end = wellEnded();
         } catch (StatusException e) {
             end = failure(e.getStatus());
         } catch (StatusRuntimeException e) {
-            end = Envelope.of(Envelope.END_OF_STREAM, ConnectError.of(e.getStatus(), e.getTrailers()).endOfStream());
+            end = StreamFrame.of(StreamFrame.END_OF_STREAM, ConnectErrorBody.of(e.getStatus(), e.getTrailers()).endOfStream());
         } catch (IOException e) {
             // Nobody reads any more.
             callback.failed(e);
@@ -169,9 +169,9 @@ public final class ConnectBridge extends Handler.Abstract {
 
     private void duplex(MethodDescriptor<Message, Message> method, Request request, Response response,
             Callback callback) {
-        Optional<Codec> codec = Codec.ofContentType(contentType(request), "application/connect+");
+        Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/connect+");
         if (codec.isEmpty() || !DuplexCall.isWanted(request)) {
-            JsonAnswer.error(response, callback, 426, Status.INVALID_ARGUMENT.withDescription(
+            JsonResponse.error(response, callback, 426, Status.INVALID_ARGUMENT.withDescription(
                     "this method streams both ways: call it over gRPC, or with Connection: Upgrade, Upgrade: "
                             + DuplexCall.PROTOCOL + " and Content-Type: application/connect+proto"));
             return;
@@ -180,20 +180,20 @@ public final class ConnectBridge extends Handler.Abstract {
             DuplexCall.open(request, response, callback, calls.executor(), codec.get(), calls.as(callers.of(request)),
                     method);
         } catch (StatusException e) {
-            JsonAnswer.error(response, callback, e.getStatus());
+            JsonResponse.error(response, callback, e.getStatus());
         }
     }
 
     /** The frame that ends a stream without an error. */
     static ByteBuffer wellEnded() {
-        return Envelope.of(Envelope.END_OF_STREAM, EMPTY_END);
+        return StreamFrame.of(StreamFrame.END_OF_STREAM, EMPTY_END);
     }
 
     private static ByteBuffer failure(Status status) {
-        return Envelope.of(Envelope.END_OF_STREAM, ConnectError.of(status).endOfStream());
+        return StreamFrame.of(StreamFrame.END_OF_STREAM, ConnectErrorBody.of(status).endOfStream());
     }
 
-    static Message parse(Codec codec, byte[] bytes, MethodDescriptor<Message, Message> method)
+    static Message parse(MessageCodec codec, byte[] bytes, MethodDescriptor<Message, Message> method)
             throws StatusException {
         try {
             PrototypeMarshaller<Message> marshaller = (PrototypeMarshaller<Message>) method.getRequestMarshaller();
@@ -217,7 +217,7 @@ public final class ConnectBridge extends Handler.Abstract {
 
     private static void unsupported(Response response, Callback callback, String wanted) {
         response.getHeaders().put("Accept-Post", wanted.replace(" or ", ", "));
-        JsonAnswer.error(response, callback, 415,
+        JsonResponse.error(response, callback, 415,
                 Status.INVALID_ARGUMENT.withDescription("the content type must be " + wanted));
     }
 

@@ -39,12 +39,12 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     /** Clients send a ping three times as often. */
     private static final Duration SILENCE = Duration.ofSeconds(30);
 
-    private final Codec codec;
+    private final MessageCodec codec;
     private final Channel channel;
     private final MethodDescriptor<Message, Message> method;
     private ByteBuffer received = BufferUtil.allocate(1 << 14);
 
-    private DuplexCall(EndPoint endPoint, Executor executor, Codec codec, Channel channel,
+    private DuplexCall(EndPoint endPoint, Executor executor, MessageCodec codec, Channel channel,
             MethodDescriptor<Message, Message> method) {
         super(endPoint, executor);
         this.codec = codec;
@@ -58,7 +58,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     }
 
     /** Answers a request by taking over its connection. */
-    static void open(Request request, Response response, Callback callback, Executor executor, Codec codec,
+    static void open(Request request, Response response, Callback callback, Executor executor, MessageCodec codec,
             Channel channel, MethodDescriptor<Message, Message> method) {
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
         endPoint.setIdleTimeout(SILENCE.toMillis());
@@ -94,11 +94,11 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         Thread _ = Thread.ofVirtual().name("duplex-input").start(() -> passInput(call));
         try {
             for (Message next = call.read(); next != null; next = call.read()) {
-                write(Envelope.of(Envelope.MESSAGE, codec.write(next)));
+                write(StreamFrame.of(StreamFrame.MESSAGE, codec.write(next)));
             }
             write(ConnectBridge.wellEnded());
         } catch (StatusException e) {
-            writeEnd(ConnectError.of(e.getStatus(), e.getTrailers()));
+            writeEnd(ConnectErrorBody.of(e.getStatus(), e.getTrailers()));
         } catch (IOException e) {
             call.cancel("the client has gone", e);
         } catch (InterruptedException e) {
@@ -109,9 +109,9 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         }
     }
 
-    private void writeEnd(ConnectError error) {
+    private void writeEnd(ConnectErrorBody error) {
         try {
-            write(Envelope.of(Envelope.END_OF_STREAM, error.endOfStream()));
+            write(StreamFrame.of(StreamFrame.END_OF_STREAM, error.endOfStream()));
         } catch (IOException e) {
             log.debug("Nobody hears how the stream ended", e);
         }
@@ -120,7 +120,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     private void passInput(BlockingClientCall<Message, Message> call) {
         try {
             while (true) {
-                ByteBuffer header = ByteBuffer.wrap(read(Envelope.HEADER_BYTES));
+                ByteBuffer header = ByteBuffer.wrap(read(StreamFrame.HEADER_BYTES));
                 byte flags = header.get();
                 int length = header.getInt();
                 if (length < 0 || length > SpecLimits.REQUEST_BYTES) {
@@ -128,9 +128,9 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
                 }
                 byte[] message = read(length);
                 switch (flags) {
-                    case Envelope.MESSAGE -> call.write(ConnectBridge.parse(codec, message, method));
-                    case Envelope.END_OF_STREAM -> call.halfClose();
-                    case Envelope.PING -> write(Envelope.of(Envelope.PING, new byte[0]));
+                    case StreamFrame.MESSAGE -> call.write(ConnectBridge.parse(codec, message, method));
+                    case StreamFrame.END_OF_STREAM -> call.halfClose();
+                    case StreamFrame.PING -> write(StreamFrame.of(StreamFrame.PING, new byte[0]));
                     default -> throw new IOException("a frame of an unknown kind");
                 }
             }

@@ -27,7 +27,7 @@ final class OriginCheck extends Handler.Wrapper {
         if (request.getConnectionMetaData().getLocalSocketAddress() instanceof InetSocketAddress
                 && isOfAnotherPage(request.getHeaders().get(HttpHeader.HOST),
                         request.getHeaders().get(HttpHeader.ORIGIN))) {
-            JsonAnswer.error(response, callback, Status.PERMISSION_DENIED
+            JsonResponse.error(response, callback, Status.PERMISSION_DENIED
                     .withDescription("requests of other web pages (Origin header) are not answered"));
             return true;
         }

@@ -21,10 +21,10 @@ final class RequestBody {
     /**
      * Reads it.
      *
-     * @param patience after which the connection is cut
+     * @param timeout after which the connection is cut
      */
-    static byte[] read(Request request, Duration patience) throws StatusException {
-        try (TimeLimit _ = TimeLimit.of(request, patience); InputStream in = Content.Source.asInputStream(request)) {
+    static byte[] read(Request request, Duration timeout) throws StatusException {
+        try (ConnectionTimeout _ = ConnectionTimeout.of(request, timeout); InputStream in = Content.Source.asInputStream(request)) {
             byte[] body = in.readNBytes(Limits.BODY_BYTES + 1);
             if (body.length > Limits.BODY_BYTES) {
                 discard(in);
@@ -49,7 +49,7 @@ final class RequestBody {
     /** The one message of a body of enveloped messages. */
     static byte[] onlyEnvelope(byte[] body) throws StatusException {
         ByteBuffer in = ByteBuffer.wrap(body);
-        if (in.remaining() < Envelope.HEADER_BYTES) {
+        if (in.remaining() < StreamFrame.HEADER_BYTES) {
             throw invalid("the request has no enveloped message");
         }
         byte flags = in.get();

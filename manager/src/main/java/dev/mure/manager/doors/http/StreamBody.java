@@ -16,19 +16,19 @@ import org.eclipse.jetty.util.Callback;
 final class StreamBody {
 
     private final Response response;
-    private final Duration patience;
+    private final Duration timeout;
 
-    /** @param patience until a message has gone out */
-    StreamBody(Response response, Duration patience) {
+    /** @param timeout until a message has gone out */
+    StreamBody(Response response, Duration timeout) {
         this.response = response;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     void write(ByteBuffer bytes) throws IOException {
         Callback.Completable written = new Callback.Completable();
         response.write(false, bytes, written);
         try {
-            written.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+            written.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw new IOException("the client has gone", e.getCause());
         } catch (TimeoutException e) {

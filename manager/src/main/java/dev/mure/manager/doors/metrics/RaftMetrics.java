@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.metrics;
 
 import dev.mure.manager.replication.raft.MemberRole;
-import dev.mure.manager.replication.raft.RaftFigures;
+import dev.mure.manager.replication.raft.RaftStats;
 import dev.mure.manager.replication.raft.RaftMember;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.SummaryWithCallback;
@@ -17,7 +17,7 @@ public final class RaftMetrics {
     private static final Duration HEARD_LATELY = Duration.ofSeconds(1);
 
     private final RaftMember member;
-    private final RaftFigures measured;
+    private final RaftStats measured;
 
     private RaftMetrics(RaftMember member) {
         this.member = member;
@@ -83,7 +83,7 @@ public final class RaftMetrics {
     }
 
     /** Ratis keeps no sum. */
-    private static void tell(RaftFigures.Durations durations, SummaryWithCallback.Callback to) {
+    private static void tell(RaftStats.Durations durations, SummaryWithCallback.Callback to) {
         to.call(durations.count(), Double.NaN, Quantiles.of(new Quantile(0.5, durations.median()),
                 new Quantile(0.99, durations.p99()), new Quantile(1, durations.longest())));
     }

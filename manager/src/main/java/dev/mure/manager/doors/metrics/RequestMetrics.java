@@ -1,13 +1,13 @@
 package dev.mure.manager.doors.metrics;
 
-import dev.mure.manager.doors.grpc.CallLog;
+import dev.mure.manager.doors.grpc.CallLogger;
 import io.grpc.Status;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Histogram;
 import java.time.Duration;
 
 /** The calls that came through the doors, by method. */
-public final class RequestMetrics implements CallLog.Listener {
+public final class RequestMetrics implements CallLogger.Listener {
 
     private static final double NANOS = 1e9;
 

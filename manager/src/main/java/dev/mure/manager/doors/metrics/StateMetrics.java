@@ -2,9 +2,9 @@ package dev.mure.manager.doors.metrics;
 
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.replication.raft.RaftMember;
-import dev.mure.manager.replication.raft.disk.DiskUse;
+import dev.mure.manager.replication.raft.disk.DiskUsage;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -57,21 +57,21 @@ public final class StateMetrics {
     public static void addDisk(Metrics metrics, RaftMember member) {
         disk(metrics, "mure_raft_log_bytes", "Size of the log's files, with what is allocated in advance.", member,
                 use -> OptionalDouble.of((double) use.logBytes()));
-        snapshot(metrics, "mure_snapshot_bytes", "Size of the newest snapshot.", member, DiskUse.Snapshot::bytes);
+        snapshot(metrics, "mure_snapshot_bytes", "Size of the newest snapshot.", member, DiskUsage.Snapshot::bytes);
         snapshot(metrics, "mure_snapshot_index", "Log index up to which the newest snapshot reaches.", member,
-                DiskUse.Snapshot::logIndex);
+                DiskUsage.Snapshot::logIndex);
         snapshot(metrics, "mure_snapshot_timestamp_seconds", "When the newest snapshot was written, Unix time.", member,
                 snapshot -> snapshot.written().toEpochMilli() / MILLIS);
     }
 
     private static void snapshot(Metrics metrics, String name, String help, RaftMember member,
-            ToDoubleFunction<DiskUse.Snapshot> value) {
+            ToDoubleFunction<DiskUsage.Snapshot> value) {
         disk(metrics, name, help, member,
                 use -> use.snapshot().stream().mapToDouble(value).findAny());
     }
 
     private static void disk(Metrics metrics, String name, String help, RaftMember member,
-            Function<DiskUse, OptionalDouble> value) {
+            Function<DiskUsage, OptionalDouble> value) {
         metrics.gaugeIfKnown(name, help, () -> {
             try {
                 return value.apply(member.diskUse());
@@ -94,7 +94,7 @@ public final class StateMetrics {
     private static void desiredTasks(ClusterState state, GaugeWithCallback.Callback to) {
         services(state, (views, service) -> {
             long finished = Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.standing().stream())
-                    .filter(task -> TaskFate.accomplished(state, task)).count();
+                    .filter(task -> EffectiveTaskState.accomplished(state, task)).count();
             return Math.max(0, views.desiredTasks(service) - (int) finished);
         }, to);
     }
@@ -109,7 +109,7 @@ public final class StateMetrics {
 
     /** Nobody knows what has become of tasks on nodes that are down: they count as running nowhere. */
     private static void tasks(ClusterState state, GaugeWithCallback.Callback to) {
-        List<Task> known = state.tasks().stream().filter(task -> !TaskFate.lost(state, task)).toList();
+        List<Task> known = state.tasks().stream().filter(task -> !EffectiveTaskState.lost(state, task)).toList();
         tally(known, task -> task.getStatus().getState(), TaskState.values(), "TASK_STATE_", to);
         to.call((double) state.tasks().size() - known.size(), "unknown");
     }

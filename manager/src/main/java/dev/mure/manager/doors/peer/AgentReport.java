@@ -1,9 +1,9 @@
 package dev.mure.manager.doors.peer;
 
 import dev.mure.manager.planning.network.NodeContainers;
-import dev.mure.manager.planning.storage.FormerNodes;
+import dev.mure.manager.planning.storage.PredecessorNodes;
 import dev.mure.manager.planning.storage.VolumeDeletions;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -36,7 +36,7 @@ import java.util.Optional;
 public record AgentReport(ReportRequest report) implements Decision<ReportResponse> {
 
     @Override
-    public Decided<ReportResponse> decide(ClusterState pending, long nowMillis) {
+    public DecisionResult<ReportResponse> decide(ClusterState pending, long nowMillis) {
         List<Mutation> mutations = new ArrayList<>();
         Map<String, String> openedHere = new HashMap<>();
         for (SessionOpened opened : report.getOpenedList()) {
@@ -69,7 +69,7 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
             }
         }
         long index = pending.index() + (mutations.isEmpty() ? 0 : 1);
-        return new Decided<>(mutations, Optional.empty(), ReportResponse.newBuilder().setIndex(index).build());
+        return new DecisionResult<>(mutations, Optional.empty(), ReportResponse.newBuilder().setIndex(index).build());
     }
 
     private void open(ClusterState pending, SessionOpened opened, List<Mutation> mutations) {
@@ -98,7 +98,7 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
                             .setDescription(opened.getDescription()))
                     .build());
         }
-        mutations.addAll(FormerNodes.replaced(pending, opened.getNodeId(), opened.getNeighboursList(),
+        mutations.addAll(PredecessorNodes.replaced(pending, opened.getNodeId(), opened.getNeighboursList(),
                 opened.getVolumesList()));
         for (String taskId : opened.getUnknownTaskIdsList()) {
             if (pending.task(taskId).isEmpty()) {

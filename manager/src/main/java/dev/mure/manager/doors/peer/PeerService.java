@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.peer;
 
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.doors.api.AgentQuestions;
-import dev.mure.manager.doors.api.Answering;
+import dev.mure.manager.doors.api.AgentQueries;
+import dev.mure.manager.doors.api.UnaryHandler;
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.Membership;
@@ -11,11 +11,11 @@ import dev.mure.manager.doors.control.node.Demotion;
 import dev.mure.manager.doors.control.trust.EncryptionKeys;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.doors.forwarding.ReadIndex;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Decisions;
-import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.replication.leader.TakenRoutes;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.replication.vault.KeyRing;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
@@ -55,8 +55,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     private final ReadIndex readIndex;
     private final Membership membership;
     private final Supplier<KeyRing> keys;
-    private final AgentQuestions agents;
-    private final TakenRoutes routes;
+    private final AgentQueries agents;
+    private final RouteAcks routes;
 
     /**
      * The service of one manager.
@@ -66,7 +66,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
      * @param routes where a leader remembers what nodes confirm
      */
     public PeerService(Decisions decisions, AppliedState state, ReadIndex readIndex, Membership membership,
-            Supplier<KeyRing> keys, AgentQuestions agents, TakenRoutes routes) {
+            Supplier<KeyRing> keys, AgentQueries agents, RouteAcks routes) {
         this.decisions = decisions;
         this.state = state;
         this.readIndex = readIndex;
@@ -78,7 +78,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> out) {
-        Answering.answer(out, () -> DescribeClusterResponse.newBuilder()
+        UnaryHandler.answer(out, () -> DescribeClusterResponse.newBuilder()
                 .setClusterId(cluster().getId())
                 .setRaftGroupId(membership.groupId())
                 .build());
@@ -86,7 +86,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void getDataKeys(GetDataKeysRequest request, StreamObserver<GetDataKeysResponse> out) {
-        Answering.answer(out, () -> {
+        UnaryHandler.answer(out, () -> {
             requireOurs(request.getClusterId(), "join");
             ClusterState now = state.current();
             return GetDataKeysResponse.newBuilder()
@@ -99,7 +99,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void admitManager(AdmitManagerRequest request, StreamObserver<AdmitManagerResponse> out) {
-        Answering.answer(out, () -> {
+        UnaryHandler.answer(out, () -> {
             check(request);
             membership.admit(request, LeaderForwarding.timeLeft());
             return AdmitManagerResponse.getDefaultInstance();
@@ -108,7 +108,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void releaseManager(ReleaseManagerRequest request, StreamObserver<ReleaseManagerResponse> out) {
-        Answering.answer(out, () -> {
+        UnaryHandler.answer(out, () -> {
             requireOurs(request.getClusterId(), "leave");
             requireSelf(request.getNodeId());
             RequestChecks.require(!request.getRaftPeerId().isEmpty(),
@@ -126,7 +126,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
             Optional<Node> leaving = pending.node(request.getNodeId())
                     .filter(node -> node.getManager().getRaftPeerId().equals(request.getRaftPeerId()));
             if (leaving.isEmpty()) {
-                return Decided.unchanged(false);
+                return DecisionResult.unchanged(false);
             }
             List<Mutation> mutations = new ArrayList<>();
             if (leaving.get().hasSession()) {
@@ -138,20 +138,20 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
             pending.cluster()
                     .map(cluster -> Demotion.revoking(cluster, leaving.get(), now))
                     .ifPresent(cluster -> mutations.add(Mutation.newBuilder().setPutCluster(cluster).build()));
-            return new Decided<>(mutations, Optional.empty(), true);
+            return new DecisionResult<>(mutations, Optional.empty(), true);
         };
     }
 
     @Override
     public void getReadIndex(GetReadIndexRequest request, StreamObserver<GetReadIndexResponse> out) {
-        Answering.answer(out, () -> GetReadIndexResponse.newBuilder()
+        UnaryHandler.answer(out, () -> GetReadIndexResponse.newBuilder()
                 .setIndex(readIndex.confirm(LeaderForwarding.timeLeft()))
                 .build());
     }
 
     @Override
     public void getTerm(GetTermRequest request, StreamObserver<GetTermResponse> out) {
-        Answering.answer(out, () -> GetTermResponse.newBuilder()
+        UnaryHandler.answer(out, () -> GetTermResponse.newBuilder()
                 .setTerm(membership.term())
                 .setRaftPeerId(membership.peerId())
                 .setFeatureLevel(FeatureLevel.OWN)
@@ -160,7 +160,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void report(ReportRequest request, StreamObserver<ReportResponse> out) {
-        Answering.answer(out, () -> {
+        UnaryHandler.answer(out, () -> {
             requireSelf(request.getManagerId());
             routes.note(request);
             return decisions.commit(new AgentReport(request), LeaderForwarding.timeLeft());
@@ -169,32 +169,32 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void askAgent(AskAgentRequest request, StreamObserver<AskAgentResponse> out) {
-        Answering.answer(out, () -> AskAgentResponse.newBuilder()
+        UnaryHandler.answer(out, () -> AskAgentResponse.newBuilder()
                 .setAnswer(agents.ask(request.getNodeId(), request.getQuestion(), LeaderForwarding.timeLeft()))
                 .build());
     }
 
-    private Cluster cluster() throws Refusal {
+    private Cluster cluster() throws RejectedException {
         return state.current()
                 .cluster()
                 .orElseThrow(
-                        () -> new Refusal(Refusal.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet"));
+                        () -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet"));
     }
 
-    private static void requireSelf(String nodeId) throws Refusal {
+    private static void requireSelf(String nodeId) throws RejectedException {
         RequestChecks.require(Caller.current().isNode(nodeId),
                 "a manager speaks for itself only, not for " + SpecValidation.quoted(nodeId));
     }
 
-    private void requireOurs(String wanted, String verb) throws Refusal {
+    private void requireOurs(String wanted, String verb) throws RejectedException {
         String clusterId = cluster().getId();
         if (!wanted.equals(clusterId)) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "the manager wants to " + verb + " cluster "
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the manager wants to " + verb + " cluster "
                     + SpecValidation.quoted(wanted) + ", this is cluster " + clusterId);
         }
     }
 
-    private void check(AdmitManagerRequest request) throws Refusal {
+    private void check(AdmitManagerRequest request) throws RejectedException {
         requireOurs(request.getClusterId(), "join");
         ManagerRole role = request.getRole();
         RequestChecks.require(!request.getNodeId().isEmpty() && !role.getRaftPeerId().isEmpty()
@@ -203,8 +203,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         requireSelf(request.getNodeId());
         // One that votes is stopped by its log, and released builds hang when they are stopped by both: it asks again until then.
         requireUpToDate(state.current(), request, membership.votes(role.getRaftPeerId())
-                ? Refusal.Kind.FAILED_PRECONDITION
-                : Refusal.Kind.INVALID);
+                ? RejectedException.Kind.FAILED_PRECONDITION
+                : RejectedException.Kind.INVALID);
         RequestChecks.require(
                 !state.current().isWorker(request.getNodeId()),
                 "node " + request.getNodeId() + " is a worker: promote it with 'mure node promote "
@@ -212,17 +212,17 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                         + "', or join with a manager's join token");
         int newest = cluster().getEncryption().getDataKeyId();
         if (request.getDataKeyId() < newest && !membership.votes(role.getRaftPeerId())) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "the manager has the data keys up to "
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the manager has the data keys up to "
                     + request.getDataKeyId() + ", the cluster is at " + newest + ": it has to get them first");
         }
     }
 
     /** Refuses a manager that could not read the log: as a voter it would be missed at each vote. */
-    public static void requireUpToDate(ClusterState state, AdmitManagerRequest request, Refusal.Kind kind)
-            throws Refusal {
+    public static void requireUpToDate(ClusterState state, AdmitManagerRequest request, RejectedException.Kind kind)
+            throws RejectedException {
         int known = FeatureLevel.of(request.getRole().getFeatureLevel());
         if (known < state.featureLevel()) {
-            throw new Refusal(kind, "manager " + request.getNodeName() + " has feature level " + known
+            throw new RejectedException(kind, "manager " + request.getNodeName() + " has feature level " + known
                     + ", the cluster uses level " + state.featureLevel()
                     + ": install the version that the other managers run");
         }

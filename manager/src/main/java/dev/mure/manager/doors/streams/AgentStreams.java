@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.streams;
 
-import dev.mure.manager.doors.api.AgentQuestions;
+import dev.mure.manager.doors.api.AgentQueries;
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.StreamThread;
@@ -33,14 +33,14 @@ public final class AgentStreams {
 
     private final String selfId;
     private final AppliedState state;
-    private final AgentQuestions agents;
+    private final AgentQueries agents;
     private final IdSource ids;
     private final Map<String, Expected> expected = new ConcurrentHashMap<>();
 
     private record Expected(String nodeId, CompletableFuture<BlockingCall<AgentStreamMessage, TaskInput>> call) {}
 
     /** @param selfId node id of this manager */
-    public AgentStreams(String selfId, AppliedState state, AgentQuestions agents, IdSource ids) {
+    public AgentStreams(String selfId, AppliedState state, AgentQueries agents, IdSource ids) {
         this.selfId = selfId;
         this.state = state;
         this.agents = agents;

@@ -57,10 +57,10 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     }
 
     /** The same, for so long at most. */
-    public Optional<I> read(Duration patience) throws StatusException, InterruptedException {
-        Optional<I> next = received.poll(patience.toNanos(), TimeUnit.NANOSECONDS);
+    public Optional<I> read(Duration timeout) throws StatusException, InterruptedException {
+        Optional<I> next = received.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
         if (next == null) {
-            throw Status.DEADLINE_EXCEEDED.withDescription("nothing came within " + patience.toMillis() + " ms")
+            throw Status.DEADLINE_EXCEEDED.withDescription("nothing came within " + timeout.toMillis() + " ms")
                     .asException();
         }
         return taken(next);

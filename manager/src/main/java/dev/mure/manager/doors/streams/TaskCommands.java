@@ -3,7 +3,7 @@ package dev.mure.manager.doors.streams;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.api.StreamThread;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.ExecRequest;
 import dev.mure.v1.ForwardRequest;
@@ -34,7 +34,7 @@ public final class TaskCommands {
     public interface RunningTasks {
 
         /** The task of that id, or one of the service of that name. */
-        Task find(String target) throws Refusal;
+        Task find(String target) throws RejectedException;
     }
 
     public TaskCommands(AgentStreams agents, RunningTasks tasks) {
@@ -86,7 +86,7 @@ public final class TaskCommands {
                 relay(client, input, agents.open(task, wanted.stream));
                 client.complete();
                 log.info("{} is done in task {}", caller.words(), task.getId());
-            } catch (Refusal e) {
+            } catch (RejectedException e) {
                 client.fail(Statuses.of(e));
             } catch (StatusException e) {
                 client.fail(e);

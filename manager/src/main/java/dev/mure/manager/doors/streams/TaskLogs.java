@@ -39,7 +39,7 @@ import java.util.function.Function;
 /** Gives clients what tasks write. Each reader has streams of its own to the agents, and so is as slow or as quick as it likes. */
 public final class TaskLogs {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /**
@@ -106,7 +106,7 @@ public final class TaskLogs {
         private final Selection selection;
         private final LogRange range;
         private final Map<String, LogPosition> received;
-        private final LogMerge merge = new LogMerge(PATIENCE, System::nanoTime);
+        private final LogMerger merge = new LogMerger(TIMEOUT, System::nanoTime);
         private final Set<String> known = new HashSet<>();
         private final Set<String> told = new HashSet<>();
 

@@ -3,12 +3,12 @@ package dev.mure.manager.life.cluster;
 import dev.mure.manager.doors.api.Membership;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.peer.PeerService;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.raft.MembershipException;
 import dev.mure.manager.replication.raft.NotLeaderException;
 import dev.mure.manager.replication.raft.RaftMember;
@@ -54,20 +54,20 @@ public final class RaftMembership implements Membership {
 
     @Override
     public void admit(AdmitManagerRequest request, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         Deadline deadline = Deadline.in(timeout);
         try {
             member.admit(request.getRole().getRaftPeerId(), request.getRole().getRaftAddress(), timeout);
         } catch (NotLeaderException e) {
             throw new NotLeadingException(Statuses.line(e));
         } catch (MembershipException e) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e));
         } catch (TimeoutException e) {
             throw new OutcomeUnknownException(Statuses.line(e));
         }
         try {
             decisions.commit(list(request), deadline.left());
-        } catch (Refusal refusal) {
+        } catch (RejectedException refusal) {
             release(request.getRole().getRaftPeerId(), timeout);
             throw refusal;
         }
@@ -85,13 +85,13 @@ public final class RaftMembership implements Membership {
 
     @Override
     public void release(String raftPeerId, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         try {
             member.release(raftPeerId, timeout);
         } catch (NotLeaderException e) {
             throw new NotLeadingException(Statuses.line(e));
         } catch (MembershipException e) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e));
         } catch (TimeoutException e) {
             throw new OutcomeUnknownException(Statuses.line(e));
         }
@@ -100,9 +100,9 @@ public final class RaftMembership implements Membership {
     /** Lists the node with its role as a manager, as far as it is not listed so already. */
     static Decision<Boolean> list(AdmitManagerRequest request) {
         return (pending, now) -> {
-            PeerService.requireUpToDate(pending, request, Refusal.Kind.INVALID);
+            PeerService.requireUpToDate(pending, request, RejectedException.Kind.INVALID);
             if (pending.isWorker(request.getNodeId())) {
-                throw new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "node " + request.getNodeId() + " was made a worker meanwhile");
             }
             List<Mutation> mutations = new ArrayList<>();
@@ -123,7 +123,7 @@ public final class RaftMembership implements Membership {
                                 .setRole(request.getRole()))
                         .build());
             }
-            return new Decided<>(mutations, Optional.empty(), !mutations.isEmpty());
+            return new DecisionResult<>(mutations, Optional.empty(), !mutations.isEmpty());
         };
     }
 

@@ -2,8 +2,8 @@ package dev.mure.manager.life.joining;
 
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.forwarding.ManagerChannels;
-import dev.mure.manager.life.start.CannotStartException;
-import dev.mure.manager.replication.raft.DeathReason;
+import dev.mure.manager.life.start.StartupException;
+import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyLock;
 import dev.mure.manager.replication.vault.KeyRing;
@@ -46,8 +46,8 @@ public final class JoinableCluster {
     }
 
     /** Asks until one of the managers answers or the time is over. */
-    public DescribeClusterResponse describe(Duration patience) throws CannotStartException, InterruptedException {
-        return untilAnswered("asking for the cluster", patience, new CompletableFuture<>(),
+    public DescribeClusterResponse describe(Duration timeout) throws StartupException, InterruptedException {
+        return untilAnswered("asking for the cluster", timeout, new CompletableFuture<>(),
                 stub -> stub.describeCluster(DescribeClusterRequest.getDefaultInstance()));
     }
 
@@ -57,11 +57,11 @@ public final class JoinableCluster {
      * @param keys of this manager; those of the cluster are added
      * @param died of its Raft member, which may hear first that it was removed
      */
-    public void admit(AdmitManagerRequest request, DataKeys keys, Duration patience,
-            CompletableFuture<DeathReason> died)
-            throws CannotStartException, InterruptedException {
+    public void admit(AdmitManagerRequest request, DataKeys keys, Duration timeout,
+            CompletableFuture<FatalReason> died)
+            throws StartupException, InterruptedException {
         GetDataKeysRequest wanted = GetDataKeysRequest.newBuilder().setClusterId(request.getClusterId()).build();
-        untilAnswered("asking to be admitted", patience, died, stub -> {
+        untilAnswered("asking to be admitted", timeout, died, stub -> {
             Optional<GetDataKeysResponse> given = given(stub, wanted);
             if (given.isPresent()) {
                 take(given.get(), keys);
@@ -93,9 +93,9 @@ public final class JoinableCluster {
         R on(PeerGrpc.PeerBlockingStub stub) throws IOException;
     }
 
-    private <R> R untilAnswered(String what, Duration patience, CompletableFuture<DeathReason> died,
-            Call<R> call) throws CannotStartException, InterruptedException {
-        Deadline deadline = Deadline.in(patience);
+    private <R> R untilAnswered(String what, Duration timeout, CompletableFuture<FatalReason> died,
+            Call<R> call) throws StartupException, InterruptedException {
+        Deadline deadline = Deadline.in(timeout);
         Deadline remindAt = Deadline.in(REMIND);
         while (true) {
             StringJoiner why = new StringJoiner("; ");
@@ -104,10 +104,10 @@ public final class JoinableCluster {
                     return call.on(PeerGrpc.newBlockingStub(channels.to(address))
                             .withDeadlineAfter(ONE_CALL.toMillis(), TimeUnit.MILLISECONDS));
                 } catch (IOException e) {
-                    throw new CannotStartException("the data keys can't be kept: " + Statuses.line(e));
+                    throw new StartupException("the data keys can't be kept: " + Statuses.line(e));
                 } catch (StatusRuntimeException e) {
                     if (isFinal(e.getStatus())) {
-                        throw new CannotStartException(address + " refuses: " + e.getStatus().getDescription());
+                        throw new StartupException(address + " refuses: " + e.getStatus().getDescription());
                     }
                     why.add(address + " answers " + e.getStatus().getCode()
                             + (e.getStatus().getDescription() == null
@@ -116,10 +116,10 @@ public final class JoinableCluster {
                 }
             }
             if (died.isDone()) {
-                throw new CannotStartException(died.join().message(), died.join().kind().exitCode());
+                throw new StartupException(died.join().message(), died.join().kind().exitCode());
             }
             if (deadline.isOver()) {
-                throw new CannotStartException("gave up " + what + " after " + patience.toSeconds() + " s: " + why
+                throw new StartupException("gave up " + what + " after " + timeout.toSeconds() + " s: " + why
                         + "; is a manager running there?");
             }
             if (remindAt.isOver()) {

@@ -1,13 +1,13 @@
 package dev.mure.manager.life.joining;
 
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.doors.http.HttpDoor;
-import dev.mure.manager.life.start.CannotStartException;
+import dev.mure.manager.doors.http.HttpApiServer;
+import dev.mure.manager.life.start.StartupException;
 import dev.mure.manager.life.start.ManagerOptions;
 import dev.mure.manager.life.unlocking.StoredKeys;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.vault.DataKeys;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.RandomId;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
@@ -38,14 +38,14 @@ public final class ManagerEnrolment {
     private static final Duration FIND_ANOTHER = Duration.ofSeconds(2);
 
     private final ManagerOptions options;
-    private final DataFolder folder;
+    private final DataDirectory directory;
     private final String nodeId;
     private final SecureRandom random;
 
     /** That of the node whose folder it is. */
-    public ManagerEnrolment(ManagerOptions options, DataFolder folder, String nodeId, SecureRandom random) {
+    public ManagerEnrolment(ManagerOptions options, DataDirectory directory, String nodeId, SecureRandom random) {
         this.options = options;
-        this.folder = folder;
+        this.directory = directory;
         this.nodeId = nodeId;
         this.random = random;
     }
@@ -57,7 +57,7 @@ public final class ManagerEnrolment {
      * @param promoted credentials of a node that was just made a manager
      */
     public Enrolled enrol(Optional<RaftIdentity> known, Optional<Credentials> promoted)
-            throws CannotStartException, IOException, InterruptedException {
+            throws StartupException, IOException, InterruptedException {
         if (promoted.isPresent()) {
             return withKeys(promoted.get());
         }
@@ -65,10 +65,10 @@ public final class ManagerEnrolment {
     }
 
     /** A manager that belongs to a cluster already. */
-    private Enrolled goOn(RaftIdentity identity) throws CannotStartException, IOException, InterruptedException {
-        DataKeys keys = new StoredKeys(folder, random)
+    private Enrolled goOn(RaftIdentity identity) throws StartupException, IOException, InterruptedException {
+        DataKeys keys = new StoredKeys(directory, random)
                 .await(identity.clusterId(), options.unlockKey(),
-                        new HttpDoor.Socket(options.socketPath(), options.socketGroup()));
+                        new HttpApiServer.Socket(options.socketPath(), options.socketGroup()));
         return new Enrolled(certificate(), keys);
     }
 
@@ -76,16 +76,16 @@ public final class ManagerEnrolment {
      * The certificate that is there, or another one for the token if nobody accepts that any more. One whose time is over may do: the other
      * managers may have none that is better, and know this one by its key.
      */
-    private Credentials certificate() throws CannotStartException, IOException, InterruptedException {
-        Credentials present = sameNode(ManagerCertificate.ofMember(folder));
+    private Credentials certificate() throws StartupException, IOException, InterruptedException {
+        Credentials present = sameNode(ManagerCertificate.ofMember(directory));
         Optional<JoinToken> token = options.token().filter(_ -> !options.join().isEmpty());
-        if (token.isPresent() && new CredentialFile(folder).isOutdatedBy(token.get())) {
+        if (token.isPresent() && new CredentialFile(directory).isOutdatedBy(token.get())) {
             return join(token.get(), FIND_CLUSTER);
         }
         if (token.isPresent() && !present.isGood(Instant.now())) {
             try {
                 return join(token.get(), FIND_ANOTHER);
-            } catch (CannotStartException e) {
+            } catch (StartupException e) {
                 log.info("No other certificate for the join token yet: {}", Statuses.line(e));
             }
         }
@@ -93,65 +93,65 @@ public final class ManagerEnrolment {
     }
 
     /** A node that lost its id was given a new one, and would be somebody else for the others. */
-    private Credentials sameNode(Credentials credentials) throws CannotStartException {
+    private Credentials sameNode(Credentials credentials) throws StartupException {
         String certified = credentials.identity().nodeId();
         if (!certified.equals(nodeId)) {
-            throw new CannotStartException(folder.resolve("node") + " says that this is node " + nodeId
+            throw new StartupException(directory.resolve("node") + " says that this is node " + nodeId
                     + ", but its certificate is that of " + certified + ": write id=" + certified
-                    + " into that file, or empty " + folder.path() + " and join as a new manager");
+                    + " into that file, or empty " + directory.path() + " and join as a new manager");
         }
         return credentials;
     }
 
     /** Makes a cluster or is let into one. */
-    private Enrolled enter() throws CannotStartException, IOException, InterruptedException {
+    private Enrolled enter() throws StartupException, IOException, InterruptedException {
         if (options.init()) {
-            return new NewCluster(folder, options.name(), options.autolock(), random)
+            return new NewCluster(directory, options.name(), options.autolock(), random)
                     .found(RandomId.next(random), nodeId, Instant.now());
         }
         return withKeys(letIn());
     }
 
     /** The data keys that an earlier attempt left; the leader gives those that are missing. */
-    private Enrolled withKeys(Credentials credentials) throws CannotStartException, IOException {
-        return new Enrolled(credentials, new StoredKeys(folder, random)
+    private Enrolled withKeys(Credentials credentials) throws StartupException, IOException {
+        return new Enrolled(credentials, new StoredKeys(directory, random)
                 .open(credentials.identity().clusterId(), options.unlockKey()));
     }
 
-    private Credentials letIn() throws CannotStartException, IOException, InterruptedException {
+    private Credentials letIn() throws StartupException, IOException, InterruptedException {
         if (options.join().isEmpty()) {
-            throw new CredentialFile(folder).read().map(worker -> ofWorker(folder.path(), worker.identity()))
-                    .orElseGet(() -> belongsToNobody(folder.path()));
+            throw new CredentialFile(directory).read().map(worker -> ofWorker(directory.path(), worker.identity()))
+                    .orElseGet(() -> belongsToNobody(directory.path()));
         }
         Optional<JoinToken> token = options.token();
         if (token.isPresent()) {
             return join(token.get(), FIND_CLUSTER);
         }
-        return ManagerCertificate.find(folder)
-                .orElseThrow(() -> new CannotStartException("joining needs a token: add --token TOKEN; get it with"
+        return ManagerCertificate.find(directory)
+                .orElseThrow(() -> new StartupException("joining needs a token: add --token TOKEN; get it with"
                         + " 'mure swarm join-token manager' on a manager of the cluster"));
     }
 
-    public static CannotStartException belongsToNobody(Path folder) {
-        return new CannotStartException(folder + " belongs to no cluster yet: add --init to make a new one, or --join"
+    public static StartupException belongsToNobody(Path directory) {
+        return new StartupException(directory + " belongs to no cluster yet: add --init to make a new one, or --join"
                 + " HOST:PORT and --token TOKEN to join one");
     }
 
-    private static CannotStartException ofWorker(Path folder, NodeIdentity worker) {
-        return new CannotStartException(
-                folder + " is that of a worker of cluster " + worker.clusterId() + ": run 'mure node"
+    private static StartupException ofWorker(Path directory, NodeIdentity worker) {
+        return new StartupException(
+                directory + " is that of a worker of cluster " + worker.clusterId() + ": run 'mure node"
                         + " promote " + worker.nodeId()
                         + "' on a manager, and add --join HOST:PORT here with that manager's address");
     }
 
-    private Credentials join(JoinToken token, Duration patience)
-            throws CannotStartException, IOException, InterruptedException {
+    private Credentials join(JoinToken token, Duration timeout)
+            throws StartupException, IOException, InterruptedException {
         try {
-            return new JoinRequest(folder, nodeId, options.name(), Optional.of(NodeRole.MANAGER), token,
+            return new JoinRequest(directory, nodeId, options.name(), Optional.of(NodeRole.MANAGER), token,
                     options.join())
-                    .join(patience).credentials();
+                    .join(timeout).credentials();
         } catch (EnrolmentRefusedException e) {
-            throw new CannotStartException(Statuses.line(e));
+            throw new StartupException(Statuses.line(e));
         }
     }
 

@@ -2,19 +2,19 @@ package dev.mure.manager.life.joining;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.life.start.CannotStartException;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.life.start.StartupException;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyFile;
 import dev.mure.manager.replication.vault.KeyRing;
 import dev.mure.manager.replication.vault.SecretText;
 import dev.mure.manager.replication.vault.UnlockKey;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.AuthorityFile;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.CredentialFile;
@@ -22,7 +22,7 @@ import dev.mure.trust.Credentials;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.NodeRole;
-import dev.mure.trust.Secrecy;
+import dev.mure.trust.SecretCipher;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ClusterEncryption;
@@ -50,7 +50,7 @@ public final class NewCluster {
     private static final int NODE_GRACE_SECONDS = 5;
     private static final int FIRST_DATA_KEY = 1;
 
-    private final DataFolder folder;
+    private final DataDirectory directory;
     private final CredentialFile credentialFile;
     private final String nodeName;
     private final boolean autolock;
@@ -61,9 +61,9 @@ public final class NewCluster {
      *
      * @param autolock whether its managers shall need to be unlocked after a start
      */
-    public NewCluster(DataFolder folder, String nodeName, boolean autolock, RandomGenerator random) {
-        this.folder = folder;
-        credentialFile = new CredentialFile(folder);
+    public NewCluster(DataDirectory directory, String nodeName, boolean autolock, RandomGenerator random) {
+        this.directory = directory;
+        credentialFile = new CredentialFile(directory);
         this.nodeName = nodeName;
         this.autolock = autolock;
         this.random = random;
@@ -73,18 +73,18 @@ public final class NewCluster {
      * Makes the first data key, the authority, and the first manager's certificate. What an earlier attempt left is replaced: nobody
      * was promised anything.
      *
-     * @throws CannotStartException if the node belongs to a cluster already
+     * @throws StartupException if the node belongs to a cluster already
      */
     public ManagerEnrolment.Enrolled found(String clusterId, String nodeId, Instant now)
-            throws IOException, CannotStartException {
+            throws IOException, StartupException {
         Optional<Credentials> present = credentialFile.read();
-        if (present.isPresent() && !new AuthorityFile(folder, Secrecy.NONE).exists()) {
-            throw new CannotStartException("this node belongs to cluster " + present.get().identity().clusterId()
+        if (present.isPresent() && !new AuthorityFile(directory, SecretCipher.NONE).exists()) {
+            throw new StartupException("this node belongs to cluster " + present.get().identity().clusterId()
                     + " already (" + credentialFile.path() + "): use another --data-dir for a new cluster");
         }
-        DataKeys keys = new KeyFile(folder, random).create(KeyRing.fresh(clusterId, FIRST_DATA_KEY, random));
+        DataKeys keys = new KeyFile(directory, random).create(KeyRing.fresh(clusterId, FIRST_DATA_KEY, random));
         CertificateAuthority authority = CertificateAuthority.create(clusterId, random, now);
-        new AuthorityFile(folder, new SecretText(keys)).write(authority);
+        new AuthorityFile(directory, new SecretText(keys)).write(authority);
         Credentials credentials = Credentials.ofFirst(authority,
                 new NodeIdentity(nodeId, NodeRole.MANAGER, clusterId), credentialFile.hosts(), random, now);
         credentialFile.write(credentials);
@@ -97,8 +97,8 @@ public final class NewCluster {
      * @param keys those of this manager
      */
     public void complete(DataKeys keys, Decisions decisions, Duration timeout)
-            throws IOException, Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        AuthorityFile authorityFile = new AuthorityFile(folder, new SecretText(keys));
+            throws IOException, RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        AuthorityFile authorityFile = new AuthorityFile(directory, new SecretText(keys));
         Optional<CertificateAuthority> authority = authorityFile.read();
         if (authority.isEmpty()) {
             return;
@@ -122,8 +122,8 @@ public final class NewCluster {
                                         .setKeyDigest(ByteString.copyFrom(founder.keyDigest()))))
                         .build());
         return (pending, now) -> pending.cluster().isPresent()
-                ? Decided.unchanged(false)
-                : new Decided<>(first, Optional.empty(), true);
+                ? DecisionResult.unchanged(false)
+                : new DecisionResult<>(first, Optional.empty(), true);
     }
 
     private ClusterEncryption.Builder encryption(int dataKey) {

@@ -1,6 +1,6 @@
 package dev.mure.manager.life.joining;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,8 +30,8 @@ public final class StandbyFile {
 
     private final Path file;
 
-    public StandbyFile(DataFolder folder) {
-        this(folder.path());
+    public StandbyFile(DataDirectory directory) {
+        this(directory.path());
     }
 
     public StandbyFile(Path dataDir) {

@@ -31,10 +31,10 @@ final class RestoredCluster {
      * @param saved with a cluster in it
      * @param founder the first manager
      * @param now wall time
-     * @param patience how long, from its first start on, agents that were attached before are waited for
+     * @param timeout how long, from its first start on, agents that were attached before are waited for
      */
-    static ClusterState of(ClusterState saved, Credentials founder, String nodeName, Instant now, Duration patience) {
-        AfterRecovery.Remaining left = AfterRecovery.withoutManagersBut(saved, "", saved.clockMillis());
+    static ClusterState of(ClusterState saved, Credentials founder, String nodeName, Instant now, Duration timeout) {
+        PostRecovery.Remaining left = PostRecovery.withoutManagersBut(saved, "", saved.clockMillis());
         List<Mutation> mutations = new ArrayList<>(left.mutations());
         mutations.add(Mutation.newBuilder()
                 .setEnrolNode(EnrolNode.newBuilder()
@@ -49,7 +49,7 @@ final class RestoredCluster {
                 .setPutCluster(before.toBuilder()
                         .setEpoch(epochAfter(before.getEpoch(), now))
                         .setEncryption(withNewDataKey(before.getEncryption(), saved.clockMillis()))
-                        .setAgentsAwaitedUntilClockMillis(saved.clockMillis() + patience.toMillis()))
+                        .setAgentsAwaitedUntilClockMillis(saved.clockMillis() + timeout.toMillis()))
                 .build());
         return Applier.applyAhead(saved, Transaction.newBuilder()
                 .setClockMillis(saved.clockMillis())

@@ -24,9 +24,9 @@ public final class AdvertisedAddress {
     /**
      * Of the first manager of a cluster, who knows nobody: the machine's one address. Loopback if it has no network.
      *
-     * @throws WrongUsageException with a line that lists them if there are several
+     * @throws UsageException with a line that lists them if there are several
      */
-    public static String among(List<NetworkLink> links) throws WrongUsageException {
+    public static String among(List<NetworkLink> links) throws UsageException {
         for (NetworkLink.Kind kind : List.of(NetworkLink.Kind.HARDWARE, NetworkLink.Kind.VIRTUAL)) {
             for (Predicate<InetAddress> family : List.<Predicate<InetAddress>>of(Inet4Address.class::isInstance,
                     address -> !(address instanceof Inet4Address))) {
@@ -35,7 +35,7 @@ public final class AdvertisedAddress {
                         .forEach(link -> link.addresses().stream().filter(family)
                                 .forEach(address -> found.put(text(address), link.name())));
                 if (found.size() > 1) {
-                    throw new WrongUsageException("this machine has several addresses, " + found.entrySet().stream()
+                    throw new UsageException("this machine has several addresses, " + found.entrySet().stream()
                             .map(one -> one.getKey() + " (" + one.getValue() + ")").collect(Collectors.joining(", "))
                             + ": add --advertise with the one at which the other machines reach it");
                 }
@@ -50,11 +50,11 @@ public final class AdvertisedAddress {
     /**
      * What a user gave as a host.
      *
-     * @throws WrongUsageException if it is none
+     * @throws UsageException if it is none
      */
-    public static Optional<String> given(String option, Optional<String> value) throws WrongUsageException {
+    public static Optional<String> given(String option, Optional<String> value) throws UsageException {
         if (value.isPresent() && NodeAddress.host(value.get()).isEmpty()) {
-            throw new WrongUsageException(
+            throw new UsageException(
                     option + " " + value.get() + " is no host: give a name or an address without a"
                             + " port, for example 10.0.0.1");
         }
@@ -75,15 +75,15 @@ public final class AdvertisedAddress {
     }
 
     /** Refuses a host that nobody could reach; the manager itself talks to this one as well. */
-    public static void requireFound(String host) throws WrongUsageException {
+    public static void requireFound(String host) throws UsageException {
         try {
             if (InetAddress.getByName(host).isAnyLocalAddress()) {
-                throw new WrongUsageException(
+                throw new UsageException(
                         "--advertise " + host + " stands for all addresses: name the one at which the"
                                 + " other machines reach this one");
             }
         } catch (UnknownHostException e) {
-            throw new WrongUsageException(
+            throw new UsageException(
                     "--advertise " + host + " is not known on this machine: give an address or a name that is");
         }
     }

@@ -1,6 +1,6 @@
 package dev.mure.manager.life.start;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.DurableFile;
 import dev.mure.node.NodeAddress;
 import java.io.IOException;
@@ -37,18 +37,18 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
                 Optional.of(known.port()))).orElse(this);
     }
 
-    public void write(DataFolder folder) throws IOException {
+    public void write(DataDirectory directory) throws IOException {
         String text = Stream.of(line("name", name), line("advertise", advertise), line("listen", listen),
                 line("grpc-port", grpcPort), line("raft-port", raftPort)).collect(Collectors.joining());
-        Path file = folder.resolve(FILE);
+        Path file = directory.resolve(FILE);
         if (!Files.exists(file) || !Files.readString(file).equals(text)) {
             DurableFile.replace(file, text);
         }
     }
 
     /** For a folder whose node has left: whoever begins anew there is told anew. */
-    public static void forget(DataFolder folder) throws IOException {
-        Files.deleteIfExists(folder.resolve(FILE));
+    public static void forget(DataDirectory directory) throws IOException {
+        Files.deleteIfExists(directory.resolve(FILE));
     }
 
     private static String line(String option, Optional<?> value) {

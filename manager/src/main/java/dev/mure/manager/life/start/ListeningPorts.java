@@ -13,9 +13,9 @@ public final class ListeningPorts {
     /**
      * Tries them all for a moment, before anything is made or changed.
      *
-     * @throws CannotStartException with a line about the first that is not to be had
+     * @throws StartupException with a line about the first that is not to be had
      */
-    public static void requireFree(ManagerOptions options) throws CannotStartException {
+    public static void requireFree(ManagerOptions options) throws StartupException {
         requireFree(options.bindHost(), "--grpc-port", options.grpcPort());
         requireFree(options.bindHost(), "--raft-port", options.raftPort());
         if (options.httpPort().isPresent()) {
@@ -23,17 +23,17 @@ public final class ListeningPorts {
         }
     }
 
-    private static void requireFree(String host, String option, int port) throws CannotStartException {
+    private static void requireFree(String host, String option, int port) throws StartupException {
         InetSocketAddress address = new InetSocketAddress(host, port);
         if (address.isUnresolved()) {
-            throw new CannotStartException("can't listen on " + host + ": it is not known on this machine");
+            throw new StartupException("can't listen on " + host + ": it is not known on this machine");
         }
         try (ServerSocketChannel channel = ServerSocketChannel.open()) {
             // What a manager that has just ended leaves in the kernel does not count.
             channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             channel.bind(address);
         } catch (IOException e) {
-            throw new CannotStartException("can't listen on port " + port + " of " + host + " (" + e.getMessage()
+            throw new StartupException("can't listen on port " + port + " of " + host + " (" + e.getMessage()
                     + "): end what uses it, perhaps another manager, or name another one with " + option);
         }
     }

@@ -84,65 +84,65 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
     /**
      * Checks what can be known before anything is started.
      *
-     * @throws WrongUsageException with one line that says what, where, and what to do
+     * @throws UsageException with one line that says what, where, and what to do
      */
-    public void validate() throws WrongUsageException {
+    public void validate() throws UsageException {
         port("--grpc-port", grpcPort);
         port("--raft-port", raftPort);
         if (httpPort.isPresent()) {
             port("--http-port", httpPort.get());
         }
         if (grpcPort == raftPort || httpPort.filter(port -> port == grpcPort || port == raftPort).isPresent()) {
-            throw new WrongUsageException("--grpc-port, --raft-port and --http-port must differ");
+            throw new UsageException("--grpc-port, --raft-port and --http-port must differ");
         }
         if (listen.filter(AdvertisedAddress::isLoopback).isPresent() && !isOnLoopback()) {
-            throw new WrongUsageException("--advertise " + advertise + " can't be reached from outside while --listen "
+            throw new UsageException("--advertise " + advertise + " can't be reached from outside while --listen "
                     + listen.get() + " is a loopback address: leave --listen out");
         }
         if (electionTimeoutMillis < MIN_ELECTION_TIMEOUT_MILLIS
                 || electionTimeoutMillis > MAX_ELECTION_TIMEOUT_MILLIS) {
-            throw new WrongUsageException("--election-timeout " + electionTimeoutMillis + " must be from "
+            throw new UsageException("--election-timeout " + electionTimeoutMillis + " must be from "
                     + MIN_ELECTION_TIMEOUT_MILLIS + " to " + MAX_ELECTION_TIMEOUT_MILLIS + " milliseconds");
         }
         if (snapshotEntries < MIN_SNAPSHOT_ENTRIES || snapshotEntries > MAX_SNAPSHOT_ENTRIES) {
-            throw new WrongUsageException("--snapshot-entries " + snapshotEntries + " must be from "
+            throw new UsageException("--snapshot-entries " + snapshotEntries + " must be from "
                     + MIN_SNAPSHOT_ENTRIES + " to " + MAX_SNAPSHOT_ENTRIES);
         }
         if (socketGroup.isPresent() && socket.isEmpty()) {
-            throw new WrongUsageException(
+            throw new UsageException(
                     "--socket-group " + socketGroup.get() + " has no effect in the data folder, which"
                             + " only its owner may enter: add --socket PATH, for example /run/mure.sock");
         }
         if (init && standby) {
-            throw new WrongUsageException("--init makes a new cluster and --standby waits in one: give one of them");
+            throw new UsageException("--init makes a new cluster and --standby waits in one: give one of them");
         }
         if (init && !join.isEmpty()) {
-            throw new WrongUsageException("--init makes a new cluster and --join joins one: give one of them");
+            throw new UsageException("--init makes a new cluster and --join joins one: give one of them");
         }
         if (autolock && !init) {
-            throw new WrongUsageException("--autolock is for a new cluster and goes with --init: 'mure swarm update"
+            throw new UsageException("--autolock is for a new cluster and goes with --init: 'mure swarm update"
                     + " --autolock=true' turns it on in one that is there");
         }
         if (certificateNames.size() > MAX_CERTIFICATE_NAMES) {
-            throw new WrongUsageException("--certificate-name is given " + certificateNames.size()
+            throw new UsageException("--certificate-name is given " + certificateNames.size()
                     + " times: a certificate takes " + MAX_CERTIFICATE_NAMES);
         }
         for (String host : certificateNames) {
             if (!ServerNames.isHost(host)) {
-                throw new WrongUsageException("--certificate-name " + host
+                throw new UsageException("--certificate-name " + host
                         + " is no host: give a name or an address without a port, for example manager1.example.org");
             }
         }
         for (String address : join) {
             if (NodeAddress.parse(address).isEmpty()) {
-                throw new WrongUsageException("--join " + address + " is not HOST:PORT, for example 127.0.0.1:7370");
+                throw new UsageException("--join " + address + " is not HOST:PORT, for example 127.0.0.1:7370");
             }
         }
     }
 
-    private static void port(String option, int port) throws WrongUsageException {
+    private static void port(String option, int port) throws UsageException {
         if (port < 1 || port > 65_535) {
-            throw new WrongUsageException(option + " " + port + " must be from 1 to 65535");
+            throw new UsageException(option + " " + port + " must be from 1 to 65535");
         }
     }
 }

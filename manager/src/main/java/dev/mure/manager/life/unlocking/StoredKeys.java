@@ -1,20 +1,20 @@
 package dev.mure.manager.life.unlocking;
 
 import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.doors.http.HttpDoor;
-import dev.mure.manager.life.start.CannotStartException;
+import dev.mure.manager.doors.http.HttpApiServer;
+import dev.mure.manager.life.start.StartupException;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyFile;
 import dev.mure.manager.replication.vault.LockedException;
 import dev.mure.manager.replication.vault.UnlockKey;
 import dev.mure.manager.replication.vault.WrongUnlockKeyException;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /** The data keys in the folder of a manager, for a process that begins. */
-public record StoredKeys(DataFolder folder, RandomGenerator random) {
+public record StoredKeys(DataDirectory directory, RandomGenerator random) {
 
     /**
      * The keys; while they are locked the Unix socket is open, so that somebody can unlock them.
@@ -22,11 +22,11 @@ public record StoredKeys(DataFolder folder, RandomGenerator random) {
      * @param given the unlock key, where somebody gave one
      * @param socket where it is
      */
-    public DataKeys await(String clusterId, Optional<UnlockKey> given, HttpDoor.Socket socket)
-            throws IOException, CannotStartException, InterruptedException {
-        KeyFile file = new KeyFile(folder, random);
+    public DataKeys await(String clusterId, Optional<UnlockKey> given, HttpApiServer.Socket socket)
+            throws IOException, StartupException, InterruptedException {
+        KeyFile file = new KeyFile(directory, random);
         return given.isEmpty() && file.locked()
-                ? new LockedDoor(socket, file, clusterId).awaitKey()
+                ? new UnlockServer(socket, file, clusterId).awaitKey()
                 : open(clusterId, given);
     }
 
@@ -34,17 +34,17 @@ public record StoredKeys(DataFolder folder, RandomGenerator random) {
      * The keys, unlocked.
      *
      * @param given the unlock key, where somebody gave one
-     * @throws CannotStartException with one line that says what is missing or wrong
+     * @throws StartupException with one line that says what is missing or wrong
      */
-    public DataKeys open(String clusterId, Optional<UnlockKey> given) throws IOException, CannotStartException {
-        KeyFile file = new KeyFile(folder, random);
+    public DataKeys open(String clusterId, Optional<UnlockKey> given) throws IOException, StartupException {
+        KeyFile file = new KeyFile(directory, random);
         try {
             return file.open(clusterId, given);
         } catch (LockedException e) {
-            throw new CannotStartException(Statuses.line(e) + ": give the unlock key with --unlock-key-file or $"
-                    + GivenUnlockKey.VARIABLE);
+            throw new StartupException(Statuses.line(e) + ": give the unlock key with --unlock-key-file or $"
+                    + UnlockKeyOption.VARIABLE);
         } catch (WrongUnlockKeyException e) {
-            throw new CannotStartException(Statuses.line(e));
+            throw new StartupException(Statuses.line(e));
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.NodeTrouble;
-import dev.mure.manager.planning.scheduler.RefusingNode;
+import dev.mure.manager.planning.NodeUnavailability;
+import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
@@ -16,14 +16,14 @@ import java.util.Optional;
 /** Why something is not as wanted, with all that is to be said of it. */
 sealed interface Cause {
 
-    Trouble trouble();
+    ProblemKind trouble();
 
     /**
      * Nothing can be decided.
      *
      * @param words as a refused request gets them
      */
-    record Leaderless(Trouble trouble, String words) implements Cause {}
+    record Leaderless(ProblemKind trouble, String words) implements Cause {}
 
     /**
      * The cluster's root certificate is not good at this time.
@@ -32,27 +32,27 @@ sealed interface Cause {
      */
     record RootOutOfTime(String dates) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.ROOT_OUT_OF_TIME;
+        public ProblemKind trouble() {
+            return ProblemKind.ROOT_OUT_OF_TIME;
         }
     }
 
     /** A manager does not answer, and the others go on without it. */
     record SilentManager(Node node, Instant since) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.MANAGER_SILENT;
+        public ProblemKind trouble() {
+            return ProblemKind.MANAGER_SILENT;
         }
     }
 
     /** A node takes no tasks. */
-    record ClosedNode(Node node, NodeTrouble why) implements Cause {
+    record ClosedNode(Node node, NodeUnavailability why) implements Cause {
         @Override
-        public Trouble trouble() {
+        public ProblemKind trouble() {
             return switch (why.kind()) {
-                case DOWN -> Trouble.NODE_DOWN;
-                case ENGINE -> Trouble.ENGINE_TROUBLE;
-                case DRAINED, PAUSED -> Trouble.NODES_NOT_IN_USE;
+                case DOWN -> ProblemKind.NODE_DOWN;
+                case ENGINE -> ProblemKind.ENGINE_TROUBLE;
+                case DRAINED, PAUSED -> ProblemKind.NODES_NOT_IN_USE;
             };
         }
     }
@@ -60,8 +60,8 @@ sealed interface Cause {
     /** Tasks are still on a node that is drained. */
     record Draining(Node node, List<Staying> tasks) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.NODE_DRAINING;
+        public ProblemKind trouble() {
+            return ProblemKind.NODE_DRAINING;
         }
     }
 
@@ -79,8 +79,8 @@ sealed interface Cause {
      */
     record Detour(Node node, MachineRange way, List<String> networks) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.NETWORK_CUT_OFF;
+        public ProblemKind trouble() {
+            return ProblemKind.NETWORK_CUT_OFF;
         }
     }
 
@@ -91,21 +91,21 @@ sealed interface Cause {
      */
     record OutdatedNetwork(Node node, String network, List<Task> tasks) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.NETWORK_OUTDATED;
+        public ProblemKind trouble() {
+            return ProblemKind.NETWORK_OUTDATED;
         }
     }
 
     /** A service fails on a node again and again. */
     record AvoidedNode(Node node, Service service, Task failed) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.NODE_AVOIDED;
+        public ProblemKind trouble() {
+            return ProblemKind.NODE_AVOIDED;
         }
     }
 
     /** A task waits for a node. */
-    record Unplaced(Trouble trouble, Task task, List<RefusingNode> refusing) implements Cause {}
+    record Unplaced(ProblemKind trouble, Task task, List<RejectedNode> refusing) implements Cause {}
 
     /**
      * A task waits for the node that has its data.
@@ -114,24 +114,24 @@ sealed interface Cause {
      */
     record DataAway(Task task, Optional<Node> holder) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.DATA_ELSEWHERE;
+        public ProblemKind trouble() {
+            return ProblemKind.DATA_ELSEWHERE;
         }
     }
 
     /** A task waits on its node until a task of a removed service has stopped using its data. */
     record DataInUse(Task task, RemovalFence.Blocker blocker) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.DATA_IN_USE;
+        public ProblemKind trouble() {
+            return ProblemKind.DATA_IN_USE;
         }
     }
 
     /** Nothing can take the place of a task on a node that is down. */
     record NodeAway(Task task) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.NODE_DOWN;
+        public ProblemKind trouble() {
+            return ProblemKind.NODE_DOWN;
         }
     }
 
@@ -141,46 +141,46 @@ sealed interface Cause {
      * @param inARow restarts without a task that ran well in between
      * @param nextMillis state time of the next try; 0 if it is under way
      */
-    record Failed(Trouble trouble, Task task, int inARow, long nextMillis) implements Cause {}
+    record Failed(ProblemKind trouble, Task task, int inARow, long nextMillis) implements Cause {}
 
     /** A slot is not started again. */
     record GivenUp(Task task) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.NOT_RESTARTED;
+        public ProblemKind trouble() {
+            return ProblemKind.NOT_RESTARTED;
         }
     }
 
     /** A task takes long to get to run. */
     record Slow(Task task) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.START_SLOW;
+        public ProblemKind trouble() {
+            return ProblemKind.START_SLOW;
         }
     }
 
     /** A rollout does not go on by itself, or went back. */
-    record Stopped(Trouble trouble, Service service, Rollout rollout) implements Cause {}
+    record Stopped(ProblemKind trouble, Service service, Rollout rollout) implements Cause {}
 
     /** The latest deployment of a stack is in progress, or has failed. */
-    record Deployment(Trouble trouble, String stack, StackRollout rollout) implements Cause {}
+    record Deployment(ProblemKind trouble, String stack, StackRollout rollout) implements Cause {}
 
     /** A published port does not answer on some nodes. */
     record ClosedPort(Service service, ClosedPorts.Closed port) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.PORT_TAKEN_BY_OTHERS;
+        public ProblemKind trouble() {
+            return ProblemKind.PORT_TAKEN_BY_OTHERS;
         }
     }
 
     /** A global service has no node. */
-    record Nowhere(Trouble trouble, Service service, String why) implements Cause {}
+    record Nowhere(ProblemKind trouble, Service service, String why) implements Cause {}
 
     /** A removed service still has tasks. */
     record Remains(Service service, List<Task> tasks) implements Cause {
         @Override
-        public Trouble trouble() {
-            return Trouble.REMOVAL_HELD_UP;
+        public ProblemKind trouble() {
+            return ProblemKind.REMOVAL_HELD_UP;
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.explain.NextStep.Step;
+import dev.mure.manager.planning.explain.Remediation.Step;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
@@ -15,11 +15,11 @@ final class DeploymentCauses {
     /** Returns nothing for a deployment that completed, or that a user rolled back. */
     static Optional<Cause> of(NamedObject stack) {
         StackRollout rollout = stack.getStack().getRollout();
-        Optional<Trouble> trouble = switch (rollout.getState()) {
-            case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> Optional.of(Trouble.DEPLOYMENT_RUNNING);
-            case ROLLOUT_STATE_ROLLBACK_PAUSED -> Optional.of(Trouble.DEPLOYMENT_ROLLBACK_FAILED);
+        Optional<ProblemKind> trouble = switch (rollout.getState()) {
+            case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> Optional.of(ProblemKind.DEPLOYMENT_RUNNING);
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> Optional.of(ProblemKind.DEPLOYMENT_ROLLBACK_FAILED);
             case ROLLOUT_STATE_ROLLBACK_COMPLETED ->
-                    Optional.of(Trouble.DEPLOYMENT_ROLLED_BACK).filter(_ -> !rollout.getFailedService().isEmpty());
+                    Optional.of(ProblemKind.DEPLOYMENT_ROLLED_BACK).filter(_ -> !rollout.getFailedService().isEmpty());
             default -> Optional.empty();
         };
         return trouble.filter(_ -> !stack.getStack().getRemoved())

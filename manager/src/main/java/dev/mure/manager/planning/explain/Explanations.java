@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.NodeTrouble;
+import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.state.store.ClusterState;
@@ -24,24 +24,24 @@ import java.util.stream.Stream;
 public final class Explanations {
 
     private final ClusterState state;
-    private final ManagersSeen managers;
+    private final ManagerObservations managers;
     private final SlotCauses slots;
     private final NodeCauses nodes;
     private final ServiceCauses services;
-    private final Wording wording;
+    private final FindingText wording;
 
     /**
      * Those of one moment.
      *
      * @param nowMillis the state clock
      */
-    public Explanations(ClusterState state, long nowMillis, ManagersSeen managers) {
+    public Explanations(ClusterState state, long nowMillis, ManagerObservations managers) {
         this.state = state;
         this.managers = managers;
         this.slots = new SlotCauses(state, nowMillis);
         this.nodes = new NodeCauses(state, nowMillis, managers, slots);
         this.services = new ServiceCauses(state, nowMillis);
-        this.wording = new Wording(state, nowMillis, new Origins(state, managers));
+        this.wording = new FindingText(state, nowMillis, new RootCauses(state, managers));
     }
 
     /** Of everything; among equals the managers, the nodes by name, the services by name. */
@@ -85,7 +85,7 @@ public final class Explanations {
     public List<Explanation> of(Node node) {
         List<Finding> found = new ArrayList<>(find(node));
         if (found.isEmpty() && node.hasDescription()) {
-            NodeTrouble.of(node).ifPresent(why -> found.add(about(node, new Cause.ClosedNode(node, why))));
+            NodeUnavailability.of(node).ifPresent(why -> found.add(about(node, new Cause.ClosedNode(node, why))));
         }
         for (Service service : state.services()) {
             nodes.avoidedBy(service)
@@ -114,9 +114,9 @@ public final class Explanations {
 
     private List<Finding> cluster() {
         Optional<Cause> leaderless = managers.quorumLost()
-                .<Cause>map(who -> new Cause.Leaderless(Trouble.QUORUM_LOST, who))
+                .<Cause>map(who -> new Cause.Leaderless(ProblemKind.QUORUM_LOST, who))
                 .or(() -> managers.leaderlessSince()
-                        .map(since -> new Cause.Leaderless(Trouble.NO_LEADER, "no manager leads since " + since)));
+                        .map(since -> new Cause.Leaderless(ProblemKind.NO_LEADER, "no manager leads since " + since)));
         Optional<Cause> root = managers.rootDates().map(Cause.RootOutOfTime::new);
         return Stream.of(leaderless, root)
                 .flatMap(Optional::stream)

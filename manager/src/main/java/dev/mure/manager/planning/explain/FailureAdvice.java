@@ -1,12 +1,12 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.explain.NextStep.Step;
+import dev.mure.manager.planning.explain.Remediation.Step;
 import dev.mure.manager.planning.rollout.Rollback;
-import dev.mure.manager.planning.scheduler.Shortage;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.planning.scheduler.ResourceShortage;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.node.ShellText;
+import dev.mure.node.ShellQuoting;
 import dev.mure.node.registry.RegistryName;
 import dev.mure.spec.MountText;
 import dev.mure.spec.Platforms;
@@ -31,7 +31,7 @@ final class FailureAdvice {
         this.ports = ports;
     }
 
-    Step afterFailure(Trouble trouble, Task failed) {
+    Step afterFailure(ProblemKind trouble, Task failed) {
         Service service = state.service(failed.getServiceId()).orElseGet(Service::getDefaultInstance);
         return ofFailure(trouble, failed, service)
                 .orElseGet(
@@ -39,9 +39,9 @@ final class FailureAdvice {
                                 "journalctl -u mure-agent"));
     }
 
-    Optional<Step> ofFailure(Trouble trouble, Task failed, Service service) {
+    Optional<Step> ofFailure(ProblemKind trouble, Task failed, Service service) {
         String name = service.getName();
-        TaskSpec spec = FilledSpec.of(state, failed);
+        TaskSpec spec = ExpandedSpec.of(state, failed);
         String update = "mure service update ";
         String registry = RegistryName.of(spec.getContainer().getImage());
         return Optional.ofNullable(switch (trouble) {
@@ -55,7 +55,7 @@ final class FailureAdvice {
                             + "'", "");
             case REGISTRY_UNREACHABLE ->
                     new Step("wait; if it is there, see on " + nodeName(failed) + " what keeps them apart",
-                            "docker pull " + ShellText.quoted(spec.getContainer().getImage()));
+                            "docker pull " + ShellQuoting.quoted(spec.getContainer().getImage()));
             case REGISTRY_WITHOUT_TLS -> new Step(
                     "give the registry a certificate, or on every node add \"insecure-registries\": [\"" + registry
                             + "\"] to /etc/docker/daemon.json and reload the engine",
@@ -63,7 +63,7 @@ final class FailureAdvice {
             case REGISTRY_UNTRUSTED -> new Step(
                     "on every node, install the certificate of the registry's authority; 'insecure-registries' in"
                             + " /etc/docker/daemon.json skips the check instead",
-                    "install -D -m 644 FILE " + ShellText.quoted("/etc/docker/certs.d/" + registry + "/ca.crt"));
+                    "install -D -m 644 FILE " + ShellQuoting.quoted("/etc/docker/certs.d/" + registry + "/ca.crt"));
             case SHM_FULL -> new Step("its output says that /dev/shm is full: give it more",
                     update + "--shm-size " + bytes(2 * SharedMemory.size(spec.getContainer())) + ' ' + name);
             case DISK_FULL -> hasEngine(failed)
@@ -84,7 +84,7 @@ final class FailureAdvice {
                     .filter(mount -> mount.getType() == Mount.Type.BIND)
                     .findFirst()
                     .map(mount -> new Step("on " + nodeName(failed) + ", make the folder",
-                            "mkdir -p " + ShellText.quoted(mount.getSource())))
+                            "mkdir -p " + ShellQuoting.quoted(mount.getSource())))
                     .orElseGet(
                             () -> new Step("mend the mount", update + "--mount-rm TARGET --mount-add MOUNT " + name));
             case VOLUME_DIFFERS -> spec.getContainer()
@@ -93,8 +93,8 @@ final class FailureAdvice {
                     .filter(mount -> failed.getStatus().getError().startsWith("volume " + mount.getSource() + " is "))
                     .findFirst()
                     .map(mount -> new Step("give the volume with the new options another name",
-                            update + "--mount-rm " + ShellText.quoted(mount.getTarget()) + " --mount-add "
-                                    + ShellText.quoted(
+                            update + "--mount-rm " + ShellQuoting.quoted(mount.getTarget()) + " --mount-add "
+                                    + ShellQuoting.quoted(
                                             MountText.of(mount.toBuilder().setSource(mount.getSource() + "-2").build()))
                                     + ' ' + name))
                     .orElse(null);
@@ -166,7 +166,7 @@ final class FailureAdvice {
     }
 
     private static String bytes(long count) {
-        return new Shortage(Shortage.Resource.MEMORY, count, 0).amount(count);
+        return new ResourceShortage(ResourceShortage.Resource.MEMORY, count, 0).amount(count);
     }
 
     private static String missingFile(Task failed, String service) {
@@ -177,6 +177,6 @@ final class FailureAdvice {
     }
 
     private String nodeName(Task task) {
-        return NextStep.nodeName(state, task);
+        return Remediation.nodeName(state, task);
     }
 }

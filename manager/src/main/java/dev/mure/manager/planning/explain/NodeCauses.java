@@ -4,11 +4,11 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.DisruptionBudget;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.MeshNodes;
-import dev.mure.manager.planning.NodeTrouble;
+import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
@@ -29,10 +29,10 @@ final class NodeCauses {
 
     private final ClusterState state;
     private final long nowMillis;
-    private final ManagersSeen managers;
+    private final ManagerObservations managers;
     private final SlotCauses slots;
 
-    NodeCauses(ClusterState state, long nowMillis, ManagersSeen managers, SlotCauses slots) {
+    NodeCauses(ClusterState state, long nowMillis, ManagerObservations managers, SlotCauses slots) {
         this.state = state;
         this.nowMillis = nowMillis;
         this.managers = managers;
@@ -42,8 +42,8 @@ final class NodeCauses {
     List<Cause> of(Node node) {
         List<Cause> causes = new ArrayList<>();
         // Whoever leaves is to be down.
-        Optional<NodeTrouble> trouble = node.hasDescription() && !node.getLeaving()
-                ? NodeTrouble.of(node).filter(found -> switch (found.kind()) {
+        Optional<NodeUnavailability> trouble = node.hasDescription() && !node.getLeaving()
+                ? NodeUnavailability.of(node).filter(found -> switch (found.kind()) {
                     case DOWN, ENGINE -> true;
                     case DRAINED, PAUSED -> false;
                 })
@@ -107,7 +107,7 @@ final class NodeCauses {
     }
 
     private Cause.Staying staying(Task task) {
-        if (TaskFate.lost(state, task)) {
+        if (EffectiveTaskState.lost(state, task)) {
             return new Cause.Staying(task, "its node is down", Optional.empty());
         }
         if (!TaskStates.wanted(task)) {
@@ -117,7 +117,7 @@ final class NodeCauses {
             return new Cause.Staying(task, "is a running job: the drain waits for it to finish", Optional.empty());
         }
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        Optional<Task> successor = slot.others(task).stream().filter(other -> TaskFate.holds(state, other)).findFirst();
+        Optional<Task> successor = slot.others(task).stream().filter(other -> EffectiveTaskState.holds(state, other)).findFirst();
         Optional<Cause> behind = successor.flatMap(_ -> slots.of(slot));
         if (behind.isPresent()) {
             return new Cause.Staying(task, "the task that is to take its place does not run", behind);
@@ -146,7 +146,7 @@ final class NodeCauses {
         Optional<Slot> out = all.stream()
                 .filter(slot -> slot.tasks()
                         .stream()
-                        .noneMatch(one -> TaskFate.runs(state, one) && TaskStates.wanted(one)))
+                        .noneMatch(one -> EffectiveTaskState.runs(state, one) && TaskStates.wanted(one)))
                 .findFirst();
         return new Cause.Staying(task,
                 (service.hasMaxUnavailable() ? "max-unavailable" : "update-parallelism")

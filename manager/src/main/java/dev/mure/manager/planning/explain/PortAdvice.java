@@ -1,10 +1,10 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.Obstacle;
-import dev.mure.manager.planning.OwnPorts;
-import dev.mure.manager.planning.explain.NextStep.Step;
-import dev.mure.manager.planning.scheduler.RefusingNode;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.planning.PlacementFailure;
+import dev.mure.manager.planning.ReservedPorts;
+import dev.mure.manager.planning.explain.Remediation.Step;
+import dev.mure.manager.planning.scheduler.RejectedNode;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.v1.IngressPort;
@@ -46,8 +46,8 @@ final class PortAdvice {
     }
 
     /** A service that is in its own way has more tasks than nodes; one that is in another's way takes the next port. */
-    Step forUnplaced(Service service, Task task, List<RefusingNode> suitable) {
-        List<RefusingNode> taken = suitable.stream().filter(node -> node.obstacle() == Obstacle.HOST_PORT).toList();
+    Step forUnplaced(Service service, Task task, List<RejectedNode> suitable) {
+        List<RejectedNode> taken = suitable.stream().filter(node -> node.obstacle() == PlacementFailure.HOST_PORT).toList();
         boolean ownTasks = taken.stream()
                 .flatMap(node -> node.reasons().stream())
                 .allMatch(why -> why.contains(" is held by " + service.getName() + '.'));
@@ -55,7 +55,7 @@ final class PortAdvice {
             return new Step("add a node, or have no more tasks than nodes: each can give the port to one only",
                     "mure service scale " + service.getName() + '=' + taken.size());
         }
-        return FilledSpec.of(state, task).getPortsList()
+        return ExpandedSpec.of(state, task).getPortsList()
                 .stream()
                 .filter(port -> suitable.stream().anyMatch(node -> isHeld(port, port.getPublishedPort(), node.node())))
                 .findFirst()
@@ -63,7 +63,7 @@ final class PortAdvice {
                 .orElseGet(() -> new Step("publish another port", ""));
     }
 
-    private int free(PortConfig port, List<RefusingNode> nodes) {
+    private int free(PortConfig port, List<RejectedNode> nodes) {
         int next = port.getPublishedPort() % 65_535 + 1;
         while (anyHolds(port, next, nodes)) {
             next = next % 65_535 + 1;
@@ -71,7 +71,7 @@ final class PortAdvice {
         return next;
     }
 
-    private boolean anyHolds(PortConfig port, int number, List<RefusingNode> nodes) {
+    private boolean anyHolds(PortConfig port, int number, List<RejectedNode> nodes) {
         return nodes.stream().anyMatch(node -> isHeld(port, number, node.node()));
     }
 
@@ -97,7 +97,7 @@ final class PortAdvice {
                 state.nodes().stream().flatMap(node -> node.getDescription().getClosedPortsList().stream())
                         .map(closed -> new HostPort(closed.getProtocol(), closed.getNumber())))
                 .collect(Collectors.toSet());
-        Set<Integer> ofMure = OwnPorts.of(state).keySet();
+        Set<Integer> ofMure = ReservedPorts.of(state).keySet();
         return IntStream.iterate(port.getPublishedPort() % 65_535 + 1, next -> next % 65_535 + 1)
                 .filter(next -> !taken.contains(new HostPort(HostPort.of(port).protocol(), next))
                         && !ofMure.contains(next)

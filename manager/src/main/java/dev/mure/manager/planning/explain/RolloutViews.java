@@ -32,8 +32,8 @@ public final class RolloutViews {
 
     private final ClusterState state;
     private final long nowMillis;
-    private final PauseWords pauses;
-    private final WaitWords waits;
+    private final PauseText pauses;
+    private final WaitText waits;
 
     /**
      * Views of one moment.
@@ -43,8 +43,8 @@ public final class RolloutViews {
     public RolloutViews(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
-        this.pauses = new PauseWords(state, nowMillis);
-        this.waits = new WaitWords(state, nowMillis);
+        this.pauses = new PauseText(state, nowMillis);
+        this.waits = new WaitText(state, nowMillis);
     }
 
     public RolloutView of(Service service, Rollout rollout) {
@@ -80,7 +80,7 @@ public final class RolloutViews {
     /** For people and for programs. */
     private record Told(String line, RolloutWait data) {
 
-        Told(Waiting waiting) {
+        Told(WaitCondition waiting) {
             this(waiting.line(), waiting.data().build());
         }
     }
@@ -88,7 +88,7 @@ public final class RolloutViews {
     private List<Told> waitingFor(Service service, Rollout rollout, List<SlotView> slots) {
         List<Told> told = new ArrayList<>();
         if (RolloutStates.paused(rollout)) {
-            told.add(new Told(canary(rollout).orElseGet(() -> new Waiting(Gate.PAUSE, pauses.why(rollout)))));
+            told.add(new Told(canary(rollout).orElseGet(() -> new WaitCondition(Gate.PAUSE, pauses.why(rollout)))));
         }
         for (SlotView slot : slots) {
             waits.of(slot).ifPresent(waiting -> told.add(new Told(waiting.line(), waiting.data()
@@ -103,16 +103,16 @@ public final class RolloutViews {
         return told;
     }
 
-    private Optional<Waiting> canary(Rollout rollout) {
+    private Optional<WaitCondition> canary(Rollout rollout) {
         long until = rollout.getCanaryUntilClockMillis();
         return until > nowMillis
-                ? Optional.of(new Waiting(Gate.CANARY, "canary, promoted if all of it stays good", until,
+                ? Optional.of(new WaitCondition(Gate.CANARY, "canary, promoted if all of it stays good", until,
                         pauses.canary(rollout)))
                 : Optional.empty();
     }
 
     /** What keeps the next slot from being begun although there is one; nothing if lanes are merely in work. */
-    private Optional<Waiting> nextSlot(Service service, Rollout rollout, List<SlotView> slots) {
+    private Optional<WaitCondition> nextSlot(Service service, Rollout rollout, List<SlotView> slots) {
         if (slots.stream().noneMatch(SlotView::toBegin)) {
             return Optional.empty();
         }
@@ -123,27 +123,27 @@ public final class RolloutViews {
         if (inWork + delays.size() >= lanes(rollout, slots.size())) {
             return delays.stream()
                     .findFirst()
-                    .map(at -> Waiting.until(Gate.DELAY, "delay", at, nowMillis).and(" until the next slot"));
+                    .map(at -> WaitCondition.until(Gate.DELAY, "delay", at, nowMillis).and(" until the next slot"));
         }
         List<Slot> all = slots.stream().map(SlotView::slot).toList();
         return inWork == 0 && service.hasMaxUnavailable()
                 && new DisruptionBudget(state, service, all, nowMillis).left() <= 0
-                        ? Optional.of(new Waiting(Gate.MAX_UNAVAILABLE,
+                        ? Optional.of(new WaitCondition(Gate.MAX_UNAVAILABLE,
                                 "max-unavailable: too many slots are out of service to begin another"))
                         : Optional.empty();
     }
 
-    private Optional<Waiting> watch(Rollout rollout, List<SlotView> slots) {
+    private Optional<WaitCondition> watch(Rollout rollout, List<SlotView> slots) {
         long until = rollout.getWatchUntilClockMillis();
         return slots.stream().noneMatch(SlotView::toMove) && until > nowMillis
-                ? Optional.of(Waiting.until(Gate.MONITOR, "monitor", until, nowMillis))
+                ? Optional.of(WaitCondition.until(Gate.MONITOR, "monitor", until, nowMillis))
                 : Optional.empty();
     }
 
-    private Optional<Waiting> progressDeadline(Rollout rollout) {
+    private Optional<WaitCondition> progressDeadline(Rollout rollout) {
         long until = rollout.getProgressDeadlineClockMillis();
         return until > 0 && until - nowMillis <= DEADLINE_NEAR_MILLIS && rollout.getWatchUntilClockMillis() <= nowMillis
-                ? Optional.of(Waiting.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
+                ? Optional.of(WaitCondition.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
                         .and(" for a slot to get good"))
                 : Optional.empty();
     }

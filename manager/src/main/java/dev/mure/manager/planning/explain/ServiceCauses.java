@@ -3,7 +3,7 @@ package dev.mure.manager.planning.explain;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.scheduler.ClusterRoom;
+import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -23,7 +23,7 @@ import java.util.Optional;
 final class ServiceCauses {
 
     /** What a stop takes beside the grace of a task. */
-    private static final long PATIENCE_MILLIS = 10_000;
+    private static final long TIMEOUT_MILLIS = 10_000;
 
     private final ClusterState state;
     private final long nowMillis;
@@ -37,22 +37,22 @@ final class ServiceCauses {
         if (service.getRemoved()) {
             return remains(service);
         }
-        String nowhere = state.countOfService(service.getId()) == 0 ? new TaskTrouble(state).withoutNodes(service) : "";
+        String nowhere = state.countOfService(service.getId()) == 0 ? new TaskProblem(state).withoutNodes(service) : "";
         return nowhere.isEmpty()
                 ? state.rollout(service.getId()).flatMap(rollout -> stopped(service, rollout))
                 : Optional.of(new Cause.Nowhere(whyNowhere(service), service, nowhere));
     }
 
-    private Trouble whyNowhere(Service service) {
-        List<Node> nodes = ClusterRoom.candidates(state);
+    private ProblemKind whyNowhere(Service service) {
+        List<Node> nodes = ClusterCapacity.candidates(state);
         Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
         List<Node> met = nodes.stream().filter(Constraints.of(revision.getTask().getPlacement())::metBy).toList();
         if (met.isEmpty()) {
-            return nodes.isEmpty() ? Trouble.NO_NODES : Trouble.CONSTRAINT_NOT_MET;
+            return nodes.isEmpty() ? ProblemKind.NO_NODES : ProblemKind.CONSTRAINT_NOT_MET;
         }
         return met.stream().anyMatch(Platforms.of(revision)::metBy)
-                ? Trouble.NODES_NOT_IN_USE
-                : Trouble.PLATFORM_NOT_MET;
+                ? ProblemKind.NODES_NOT_IN_USE
+                : ProblemKind.PLATFORM_NOT_MET;
     }
 
     private Optional<Cause> remains(Service service) {
@@ -60,7 +60,7 @@ final class ServiceCauses {
                 - Timestamps.toMillis(service.getMeta().getUpdatedAt());
         List<Task> slow = state.tasksOfService(service.getId())
                 .stream()
-                .filter(task -> !TaskStates.ended(task) && since >= PATIENCE_MILLIS + HeldStops.longestMillis(service)
+                .filter(task -> !TaskStates.ended(task) && since >= TIMEOUT_MILLIS + HeldStops.longestMillis(service)
                         + graceMillis(task))
                 .toList();
         return slow.isEmpty() ? Optional.empty() : Optional.of(new Cause.Remains(service, slow));
@@ -76,20 +76,20 @@ final class ServiceCauses {
         boolean back = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
         if (back && rollout.hasFailure()) {
-            return Optional.of(new Cause.Stopped(Trouble.ROLLED_BACK, service, rollout));
+            return Optional.of(new Cause.Stopped(ProblemKind.ROLLED_BACK, service, rollout));
         }
         return RolloutStates.paused(rollout)
                 ? Optional.of(new Cause.Stopped(trouble(rollout.getPauseCause()), service, rollout))
                 : Optional.empty();
     }
 
-    private static Trouble trouble(PauseCause cause) {
+    private static ProblemKind trouble(PauseCause cause) {
         return switch (cause) {
-            case PAUSE_CAUSE_FAILURE -> Trouble.UPDATE_FAILED;
-            case PAUSE_CAUSE_NO_PROGRESS -> Trouble.UPDATE_STUCK;
-            case PAUSE_CAUSE_CANARY -> Trouble.CANARY_WAITS;
-            case PAUSE_CAUSE_STAGE -> Trouble.STAGE_WAITS;
-            case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_STEP, PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED -> Trouble.UPDATE_PAUSED;
+            case PAUSE_CAUSE_FAILURE -> ProblemKind.UPDATE_FAILED;
+            case PAUSE_CAUSE_NO_PROGRESS -> ProblemKind.UPDATE_STUCK;
+            case PAUSE_CAUSE_CANARY -> ProblemKind.CANARY_WAITS;
+            case PAUSE_CAUSE_STAGE -> ProblemKind.STAGE_WAITS;
+            case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_STEP, PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED -> ProblemKind.UPDATE_PAUSED;
         };
     }
 }

@@ -1,13 +1,13 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.NodeTrouble;
-import dev.mure.manager.planning.Obstacle;
-import dev.mure.manager.planning.RestartPause;
+import dev.mure.manager.planning.NodeUnavailability;
+import dev.mure.manager.planning.PlacementFailure;
+import dev.mure.manager.planning.RestartDelay;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
-import dev.mure.manager.planning.scheduler.RefusingNode;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.Scheduler;
-import dev.mure.manager.planning.scheduler.Shortage;
+import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
@@ -30,25 +30,25 @@ import java.util.function.Supplier;
 final class SlotCauses {
 
     /** What takes longer is worth a word. */
-    private static final long PATIENCE_MILLIS = 15_000;
+    private static final long TIMEOUT_MILLIS = 15_000;
     /** After several restarts in a row a task that runs has to go on for so long until nobody speaks of them any more. */
     private static final long STEADY_MILLIS = 30_000;
     private static final int LOOP = 2;
     /** What nodes lack for good, in the order in which it is told: constraints are met there. */
-    private static final Map<Obstacle, Trouble> LASTING = new EnumMap<>(Map.of(
-            Obstacle.PLATFORM, Trouble.PLATFORM_NOT_MET,
-            Obstacle.OLDER_AGENT, Trouble.OLDER_AGENT,
-            Obstacle.UNSUPPORTED, Trouble.NOT_SUPPORTED,
-            Obstacle.NETWORK, Trouble.NO_NETWORKS,
-            Obstacle.ADDRESS, Trouble.NO_ADDRESS));
+    private static final Map<PlacementFailure, ProblemKind> LASTING = new EnumMap<>(Map.of(
+            PlacementFailure.PLATFORM, ProblemKind.PLATFORM_NOT_MET,
+            PlacementFailure.OLDER_AGENT, ProblemKind.OLDER_AGENT,
+            PlacementFailure.UNSUPPORTED, ProblemKind.NOT_SUPPORTED,
+            PlacementFailure.NETWORK, ProblemKind.NO_NETWORKS,
+            PlacementFailure.ADDRESS, ProblemKind.NO_ADDRESS));
 
     private final ClusterState state;
     private final long nowMillis;
     private final DataLocator data;
     private final RemovalFence fence;
-    private final TaskTrouble troubles;
+    private final TaskProblem troubles;
     /** Looks at all nodes, so it is made only if a task waits. */
-    private final Supplier<Function<Task, List<RefusingNode>>> refusing;
+    private final Supplier<Function<Task, List<RejectedNode>>> refusing;
     /** Thousands may wait for the same. */
     private final Map<String, Cause> waiting = new HashMap<>();
 
@@ -57,12 +57,12 @@ final class SlotCauses {
         this.nowMillis = nowMillis;
         this.data = new DataLocator(state);
         this.fence = new RemovalFence(state);
-        this.troubles = new TaskTrouble(state);
+        this.troubles = new TaskProblem(state);
         this.refusing = new Supplier<>() {
-            private Optional<Function<Task, List<RefusingNode>>> made = Optional.empty();
+            private Optional<Function<Task, List<RejectedNode>>> made = Optional.empty();
 
             @Override
-            public Function<Task, List<RefusingNode>> get() {
+            public Function<Task, List<RejectedNode>> get() {
                 made = made.or(() -> Optional.of(Scheduler.refusing(state, nowMillis)));
                 return made.orElseThrow();
             }
@@ -84,15 +84,15 @@ final class SlotCauses {
 
     /** Of a task that is wanted. */
     private Optional<Cause> of(Task task) {
-        if (TaskFate.lost(state, task)) {
+        if (EffectiveTaskState.lost(state, task)) {
             return Optional.of(new Cause.NodeAway(task));
         }
-        if (TaskFate.unassigned(task) && !task.getStatus().getError().isEmpty()) {
+        if (EffectiveTaskState.unassigned(task) && !task.getStatus().getError().isEmpty()) {
             return Optional.of(waiting.computeIfAbsent(task.getServiceId() + '/' + task.getRevision() + '/'
                     + task.getOnlyNodeId() + '/' + task.getStatus().getError(), _ -> unplaced(task)));
         }
-        if (TaskFate.waitsForRegistry(task)) {
-            return Optional.of(new Cause.Failed(FailureWords.of(task), task, 0, 0));
+        if (EffectiveTaskState.waitsForRegistry(task)) {
+            return Optional.of(new Cause.Failed(FailureClassifier.of(task), task, 0, 0));
         }
         Optional<Cause> fenced = fence.blockerOf(task).map(blocker -> new Cause.DataInUse(task, blocker));
         if (fenced.isPresent()) {
@@ -106,7 +106,7 @@ final class SlotCauses {
             return before.map(failed -> failure(failed, task));
         }
         if (!task.getStatus().getError().isEmpty()) {
-            return Optional.of(new Cause.Failed(FailureWords.of(task), task, 0, 0));
+            return Optional.of(new Cause.Failed(FailureClassifier.of(task), task, 0, 0));
         }
         if (task.hasRestart() && state.task(task.getPredecessorId()).isEmpty()) {
             return Optional.of(failure(task, task));
@@ -131,8 +131,8 @@ final class SlotCauses {
     }
 
     private Cause failure(Task failed, Task next) {
-        long at = RestartPause.endMillis(state, next);
-        return new Cause.Failed(FailureWords.of(failed), failed, next.getRestart().getInARow(),
+        long at = RestartDelay.endMillis(state, next);
+        return new Cause.Failed(FailureClassifier.of(failed), failed, next.getRestart().getInARow(),
                 at > nowMillis ? at : 0);
     }
 
@@ -141,19 +141,19 @@ final class SlotCauses {
         boolean prepares = TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY);
         boolean mayStart = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 && state.task(task.getDesired().getStartAfterStopOf()).map(TaskStates::ended).orElse(true);
-        return !TaskFate.unassigned(task) && (prepares || mayStart)
-                && nowMillis - task.getStatus().getClockMillis() >= PATIENCE_MILLIS;
+        return !EffectiveTaskState.unassigned(task) && (prepares || mayStart)
+                && nowMillis - task.getStatus().getClockMillis() >= TIMEOUT_MILLIS;
     }
 
     private Cause unplaced(Task task) {
         Optional<SortedSet<String>> holders = data.of(task).only();
         if (holders.isPresent()) {
             List<Node> known = holders.get().stream().flatMap(id -> state.node(id).stream()).toList();
-            if (known.stream().noneMatch(node -> NodeTrouble.of(node).isEmpty() && meetsConstraints(task, node))) {
+            if (known.stream().noneMatch(node -> NodeUnavailability.of(node).isEmpty() && meetsConstraints(task, node))) {
                 return new Cause.DataAway(task, known.stream().findFirst());
             }
         }
-        List<RefusingNode> nodes = refusing.get().apply(task);
+        List<RejectedNode> nodes = refusing.get().apply(task);
         return new Cause.Unplaced(trouble(nodes), task, nodes);
     }
 
@@ -164,42 +164,42 @@ final class SlotCauses {
     }
 
     /** Of the many rules the one that is nearest to being met: on nodes that would do if they were empty and in use. */
-    private static Trouble trouble(List<RefusingNode> refusing) {
-        List<RefusingNode> suitable = refusing.stream().filter(node -> node.lasting().isEmpty()).toList();
+    private static ProblemKind trouble(List<RejectedNode> refusing) {
+        List<RejectedNode> suitable = refusing.stream().filter(node -> node.lasting().isEmpty()).toList();
         if (suitable.isEmpty()) {
             return LASTING.entrySet()
                     .stream()
                     .filter(rule -> any(refusing, rule.getKey()))
                     .map(Map.Entry::getValue)
                     .findFirst()
-                    .orElse(refusing.isEmpty() ? Trouble.NO_NODES : Trouble.CONSTRAINT_NOT_MET);
+                    .orElse(refusing.isEmpty() ? ProblemKind.NO_NODES : ProblemKind.CONSTRAINT_NOT_MET);
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == Obstacle.HOST_PORT)) {
-            return Trouble.PORT_TAKEN;
+        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.HOST_PORT)) {
+            return ProblemKind.PORT_TAKEN;
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == Obstacle.MAX_REPLICAS)) {
-            return Trouble.MAX_REPLICAS_REACHED;
+        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.MAX_REPLICAS)) {
+            return ProblemKind.MAX_REPLICAS_REACHED;
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == Obstacle.ADDRESS)) {
-            return Trouble.NO_ADDRESS;
+        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.ADDRESS)) {
+            return ProblemKind.NO_ADDRESS;
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == Obstacle.VOLUME)) {
-            return Trouble.VOLUME_BEING_REMOVED;
+        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.VOLUME)) {
+            return ProblemKind.VOLUME_BEING_REMOVED;
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == Obstacle.DATA_IN_USE)) {
-            return Trouble.DATA_IN_USE;
+        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.DATA_IN_USE)) {
+            return ProblemKind.DATA_IN_USE;
         }
-        List<Shortage> shortages = suitable.stream().flatMap(node -> node.shortages().stream()).toList();
-        return shortages.stream().map(Shortage::resource).max(Comparator.naturalOrder())
+        List<ResourceShortage> shortages = suitable.stream().flatMap(node -> node.shortages().stream()).toList();
+        return shortages.stream().map(ResourceShortage::resource).max(Comparator.naturalOrder())
                 .map(resource -> switch (resource) {
-                    case CPUS -> Trouble.NO_CPUS;
-                    case MEMORY -> Trouble.NO_MEMORY;
-                    case GENERIC -> Trouble.NO_GENERIC_RESOURCE;
+                    case CPUS -> ProblemKind.NO_CPUS;
+                    case MEMORY -> ProblemKind.NO_MEMORY;
+                    case GENERIC -> ProblemKind.NO_GENERIC_RESOURCE;
                 })
-                .orElse(Trouble.NODES_NOT_IN_USE);
+                .orElse(ProblemKind.NODES_NOT_IN_USE);
     }
 
-    private static boolean any(List<RefusingNode> refusing, Obstacle lasting) {
+    private static boolean any(List<RejectedNode> refusing, PlacementFailure lasting) {
         return refusing.stream().anyMatch(node -> node.lasting().filter(lasting::equals).isPresent());
     }
 }

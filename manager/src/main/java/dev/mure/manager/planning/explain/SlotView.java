@@ -4,7 +4,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Rollout;
@@ -41,7 +41,7 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> f
             Optional<SlotProgress> progress, UpdateConfig policy, long nowMillis) {
         List<Task> wanted = slot.wanted();
         Optional<Task> fresh = wanted.stream()
-                .filter(task -> target.clean(task) && TaskFate.holds(state, task))
+                .filter(task -> target.clean(task) && EffectiveTaskState.holds(state, task))
                 .reduce((older, newer) -> newer);
         boolean dirty = wanted.isEmpty()
                 ? slot.last().filter(last -> !target.clean(last)).isPresent()
@@ -95,6 +95,6 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> f
 
     /** Its new task finds no place, and nobody can say when it will. */
     boolean stuck() {
-        return inWork() && fresh.filter(TaskFate::unassigned).isPresent();
+        return inWork() && fresh.filter(EffectiveTaskState::unassigned).isPresent();
     }
 }

@@ -4,7 +4,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cell;
@@ -40,7 +40,7 @@ public final class TaskCells {
 
     /** Of any task: unspecified unless it stands for its slot or still runs. */
     public Cell of(Task task) {
-        boolean counts = TaskFate.runs(state, task) || Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
+        boolean counts = EffectiveTaskState.runs(state, task) || Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
                 .standing()
                 .filter(standing -> standing.getId().equals(task.getId()))
                 .isPresent();
@@ -49,24 +49,24 @@ public final class TaskCells {
 
     /** Of one that is known to stand for its slot. */
     public Cell ofStanding(Task task) {
-        if (TaskFate.lost(state, task)) {
+        if (EffectiveTaskState.lost(state, task)) {
             return Cell.CELL_LOST;
         }
         if (TaskStates.running(task)) {
             return running(task);
         }
         if (TaskStates.ended(task)) {
-            return TaskFate.accomplished(state, task)
+            return EffectiveTaskState.accomplished(state, task)
                     ? Cell.CELL_COMPLETED
                     : task.getStatus().getState() == TaskState.TASK_STATE_SHUTDOWN
                             ? Cell.CELL_WAITING
                             : Cell.CELL_FAILED;
         }
-        boolean refused = TaskFate.unassigned(task) && !task.getStatus().getError().isEmpty();
+        boolean refused = EffectiveTaskState.unassigned(task) && !task.getStatus().getError().isEmpty();
         if (!refused && followsFailure(task)) {
             return Cell.CELL_FAILED;
         }
-        return TaskFate.unassigned(task) ? Cell.CELL_WAITING : Cell.CELL_STARTING;
+        return EffectiveTaskState.unassigned(task) ? Cell.CELL_WAITING : Cell.CELL_STARTING;
     }
 
     /** With the shortest history the task before is forgotten at once. */

@@ -2,7 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Urgency;
 
@@ -14,17 +14,17 @@ final class Urgencies {
     static Urgency of(Cause cause) {
         return switch (cause) {
             case Cause.ClosedNode _ ->
-                    cause.trouble() == Trouble.NODES_NOT_IN_USE ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
+                    cause.trouble() == ProblemKind.NODES_NOT_IN_USE ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
             case Cause.Draining(var _, var tasks) -> tasks.stream()
                     .flatMap(task -> task.behind().stream())
                     .allMatch(behind -> of(behind) == Urgency.URGENCY_NOTE)
                             ? Urgency.URGENCY_NOTE
                             : Urgency.URGENCY_WAITS;
-            case Cause.Stopped(Trouble trouble, var _, var rollout) -> switch (trouble) {
+            case Cause.Stopped(ProblemKind trouble, var _, var rollout) -> switch (trouble) {
                 case UPDATE_FAILED, UPDATE_STUCK -> Urgency.URGENCY_BROKEN;
                 default -> RolloutStates.underWay(rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS;
             };
-            case Cause.Deployment(Trouble trouble, var _, var _) -> switch (trouble) {
+            case Cause.Deployment(ProblemKind trouble, var _, var _) -> switch (trouble) {
                 case DEPLOYMENT_ROLLBACK_FAILED -> Urgency.URGENCY_BROKEN;
                 case DEPLOYMENT_ROLLED_BACK -> Urgency.URGENCY_WAITS;
                 default -> Urgency.URGENCY_NOTE;
@@ -46,13 +46,13 @@ final class Urgencies {
             case Cause.Failed failed when failed.task().getStatus().getRegistryTrouble() && serves(state, slot) ->
                     Urgency.URGENCY_NOTE;
             case Cause.NodeAway(var task) when !task.getOnlyNodeId().isEmpty()
-                    && state.tasksOfService(task.getServiceId()).stream().anyMatch(one -> TaskFate.runs(state, one)) ->
+                    && state.tasksOfService(task.getServiceId()).stream().anyMatch(one -> EffectiveTaskState.runs(state, one)) ->
                     Urgency.URGENCY_NOTE;
             default -> of(cause);
         };
     }
 
     private static boolean serves(ClusterState state, Slot slot) {
-        return slot.wanted().stream().anyMatch(task -> TaskFate.runs(state, task));
+        return slot.wanted().stream().anyMatch(task -> EffectiveTaskState.runs(state, task));
     }
 }

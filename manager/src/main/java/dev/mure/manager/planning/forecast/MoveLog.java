@@ -3,7 +3,7 @@ package dev.mure.manager.planning.forecast;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.forecast.Forecast.Move;
 import dev.mure.manager.planning.forecast.Forecast.Pause;
 import dev.mure.manager.planning.forecast.Forecast.Wave;
@@ -61,9 +61,9 @@ final class MoveLog {
         noteMoves(state, new CurrentSpec(state, wanted), slots);
         noteWaiting(state);
         // What was seen running on a node that is down counts for nothing, nor does a slot that is bound to it.
-        long running = state.tasksOfService(serviceId).stream().filter(task -> TaskFate.runs(state, task)).count();
+        long running = state.tasksOfService(serviceId).stream().filter(task -> EffectiveTaskState.runs(state, task)).count();
         long places = slots.stream()
-                .filter(slot -> slot.standing().filter(task -> TaskFate.lost(state, task)).isEmpty())
+                .filter(slot -> slot.standing().filter(task -> EffectiveTaskState.lost(state, task)).isEmpty())
                 .count();
         peakExtraTasks = Math.max(peakExtraTasks, (int) (running - places));
     }
@@ -147,7 +147,7 @@ final class MoveLog {
         CurrentSpec target = new CurrentSpec(end, wanted);
         return end.tasksOfSlot(serviceId, slot)
                 .stream()
-                .filter(task -> target.clean(task) && TaskFate.holds(end, task))
+                .filter(task -> target.clean(task) && EffectiveTaskState.holds(end, task))
                 .reduce((older, newer) -> newer);
     }
 

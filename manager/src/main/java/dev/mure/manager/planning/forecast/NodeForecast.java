@@ -3,7 +3,7 @@ package dev.mure.manager.planning.forecast;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -56,7 +56,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         ClusterState updated = cluster.state();
         List<Task> leaving = state.tasksOnNode(nodeId)
                 .stream()
-                .filter(task -> TaskFate.serves(state, task)
+                .filter(task -> EffectiveTaskState.serves(state, task)
                         && (Eviction.due(updated, task) || Eviction.finishesFirst(updated, task)))
                 .toList();
         List<Task> open = new ArrayList<>(leaving);
@@ -83,7 +83,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         return found.isDone() || found.fate() == Fate.FINISHES || refusal(successors).isPresent()
                 ? found
                 : successors.stream()
-                        .filter(next -> !TaskFate.unassigned(next))
+                        .filter(next -> !EffectiveTaskState.unassigned(next))
                         .findFirst()
                         .map(next -> new Departure(task, Fate.MOVES, next.getNodeId(), ""))
                         .orElseGet(() -> new Departure(task, Fate.FATE_UNSPECIFIED, "", ""));
@@ -115,7 +115,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         return Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
                 .others(task)
                 .stream()
-                .filter(other -> TaskFate.holds(state, other))
+                .filter(other -> EffectiveTaskState.holds(state, other))
                 .toList();
     }
 

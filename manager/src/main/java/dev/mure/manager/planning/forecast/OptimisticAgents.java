@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.forecast;
 
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.traffic.DelayedStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -94,7 +94,7 @@ final class OptimisticAgents {
 
     private static Optional<TaskState> next(ClusterState state, Task task) {
         TaskState seen = task.getStatus().getState();
-        if (TaskStates.ended(task) || TaskFate.unassigned(task) || !ready(state, task)) {
+        if (TaskStates.ended(task) || EffectiveTaskState.unassigned(task) || !ready(state, task)) {
             return Optional.empty();
         }
         if (!TaskStates.wanted(task)) {

@@ -7,7 +7,7 @@ import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.orchestrator.Planners;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -112,7 +112,7 @@ final class VirtualCluster {
         if (mutations.isEmpty()) {
             return Changes.NONE;
         }
-        Applied applied = Applier.applyAhead(state, Transaction.newBuilder()
+        ApplyResult applied = Applier.applyAhead(state, Transaction.newBuilder()
                 .setClockMillis(nowMillis)
                 .setWallTime(StateTime.wallTime(state, nowMillis))
                 .addAllMutations(mutations)

@@ -4,7 +4,7 @@ import dev.mure.features.NewFields;
 import dev.mure.manager.planning.MeshNodes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
-import dev.mure.node.NetworkParts;
+import dev.mure.node.SubnetLayout;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkLayout;
@@ -20,13 +20,13 @@ public final class NetworkLayouts {
     private NetworkLayouts() {}
 
     /** Empty if the network has no range. */
-    public static Optional<NetworkParts> parts(Network network) {
+    public static Optional<SubnetLayout> parts(Network network) {
         NetworkLayout layout = network.getLayout();
-        return NetworkParts.of(network.getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix());
+        return SubnetLayout.of(network.getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix());
     }
 
     public static NetworkLayout forNew(AddressRange range, boolean attachable) {
-        NetworkParts parts = NetworkParts.forNew(range, attachable);
+        SubnetLayout parts = SubnetLayout.forNew(range, attachable);
         return NetworkLayout.newBuilder().setVirtualIpPrefix(parts.virtualIpPrefix()).setNodePrefix(parts.nodePrefix())
                 .build();
     }

@@ -5,7 +5,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.node.NetworkParts;
+import dev.mure.node.SubnetLayout;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NetworkAddress;
@@ -82,7 +82,7 @@ public final class VirtualIpPlanner implements Planner {
     /** Where the search begins depends on the service, so that the address of one that was removed is not the next one's at once. */
     private static Optional<NetworkAddress> free(ClusterState state, String network, Service service,
             Set<NetworkAddress> given) {
-        Optional<NetworkParts> parts = TaskNetworks.find(state, network)
+        Optional<SubnetLayout> parts = TaskNetworks.find(state, network)
                 .map(NamedObject::getNetwork)
                 .flatMap(NetworkLayouts::parts);
         if (parts.isEmpty()) {

@@ -11,9 +11,9 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
-import dev.mure.manager.planning.scheduler.ClusterRoom;
+import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.RemovalFence;
@@ -69,7 +69,7 @@ final class EvictionPlanner implements Planner {
         }
         return changed.slotsIn(state)
                 .stream()
-                .filter(slot -> slot.wanted().stream().filter(task -> TaskFate.holds(state, task)).count() > 1
+                .filter(slot -> slot.wanted().stream().filter(task -> EffectiveTaskState.holds(state, task)).count() > 1
                         || slot.wanted().stream().anyMatch(task -> Eviction.due(state, task)))
                 .map(slot -> slot.id().serviceId())
                 .collect(Collectors.toSet());
@@ -148,18 +148,18 @@ final class EvictionPlanner implements Planner {
 
         /** Nothing but the old task is on its way in the slot. */
         private boolean alone(Slot slot) {
-            return slot.wanted().stream().filter(task -> TaskFate.holds(state, task)).count() == 1;
+            return slot.wanted().stream().filter(task -> EffectiveTaskState.holds(state, task)).count() == 1;
         }
 
         /** The older of the tasks that were told to run: the other one is on its way to replace it. */
         private Optional<Task> serving(Slot slot) {
-            return slot.wanted().stream().filter(task -> TaskFate.serves(state, task)).findFirst();
+            return slot.wanted().stream().filter(task -> EffectiveTaskState.serves(state, task)).findFirst();
         }
 
         private Optional<Task> successor(Slot slot) {
             return serving(slot).flatMap(old -> slot.others(old)
                     .stream()
-                    .filter(task -> TaskFate.holds(state, task) && sameSpec(old, task))
+                    .filter(task -> EffectiveTaskState.holds(state, task) && sameSpec(old, task))
                     .findFirst());
         }
 
@@ -184,7 +184,7 @@ final class EvictionPlanner implements Planner {
 
         /** Its data is on the node that is to be emptied: it can be prepared only when that is taken into use again. */
         private boolean waitsForNode(Task successor, Task old) {
-            return TaskFate.unassigned(successor) && data.of(successor).isOnly(old.getNodeId()) && state
+            return EffectiveTaskState.unassigned(successor) && data.of(successor).isOnly(old.getNodeId()) && state
                     .node(old.getNodeId())
                     .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
                     .isPresent();
@@ -200,7 +200,7 @@ final class EvictionPlanner implements Planner {
             int inARow = failed.map(task -> task.getRestart().getInARow() + 1).orElse(0);
             long notBefore = failed.map(task -> task.getStatus().getClockMillis()
                     + Math.max(1_000, RestartPolicyRule.delayMillis(
-                            TaskFate.restartPolicy(state, task), inARow)))
+                            EffectiveTaskState.restartPolicy(state, task), inARow)))
                     .orElse(0L);
             if (nowMillis < notBefore) {
                 plan.wake(TimerKey.service(service.getId()), notBefore);
@@ -238,7 +238,7 @@ final class EvictionPlanner implements Planner {
         private boolean isRoomBeside(Task old) {
             return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
                     || state.revision(service.getId(), revisionFor(old))
-                            .filter(revision -> ClusterRoom.missingBeside(state, service, revision, old).isEmpty())
+                            .filter(revision -> ClusterCapacity.missingBeside(state, service, revision, old).isEmpty())
                             .isPresent();
         }
 
@@ -246,7 +246,7 @@ final class EvictionPlanner implements Planner {
             boolean moved = false;
             for (Task task : slot.wanted()) {
                 boolean prepared = task.getDesired().getState() == TaskState.TASK_STATE_READY;
-                if (prepared && TaskFate.holds(state, task) && Eviction.due(state, task)) {
+                if (prepared && EffectiveTaskState.holds(state, task) && Eviction.due(state, task)) {
                     plan.create(NewTask.inPlaceOf(ids, task, task.getRevision()).build());
                     plan.takeBack(task);
                     moved = true;

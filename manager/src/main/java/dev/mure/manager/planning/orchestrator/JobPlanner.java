@@ -9,7 +9,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
@@ -88,7 +88,7 @@ final class JobPlanner implements Planner {
                 .stream()
                 .anyMatch(task -> current.inRun(task)
                         && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE
-                        && TaskFate.accomplished(state, task));
+                        && EffectiveTaskState.accomplished(state, task));
     }
 
     /** Of a run that was taken for lost, or was to move, and has got done after all. */
@@ -106,14 +106,14 @@ final class JobPlanner implements Planner {
     private void placeAgain(ClusterState state, Slot slot, CurrentSpec current, Plan.Draft plan) {
         List<Task> outdated = slot.wanted().stream()
                 .filter(task -> task.getRevision() != current.revision() && current.inRun(task)
-                        && TaskFate.holds(state, task) && !Eviction.isStartedJob(state, task))
+                        && EffectiveTaskState.holds(state, task) && !Eviction.isStartedJob(state, task))
                 .toList();
         if (outdated.isEmpty()) {
             return;
         }
         // A plan that was cut may have created it already.
         if (slot.wanted().stream()
-                .noneMatch(task -> task.getRevision() == current.revision() && TaskFate.holds(state, task))) {
+                .noneMatch(task -> task.getRevision() == current.revision() && EffectiveTaskState.holds(state, task))) {
             plan.create(NewTask.inPlaceOf(ids, outdated.getLast(), current.revision()).build());
         }
         outdated.forEach(task -> plan.desire(task, TaskState.TASK_STATE_REMOVE));

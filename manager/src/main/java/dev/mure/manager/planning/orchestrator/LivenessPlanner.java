@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.Changes;
-import dev.mure.manager.planning.Outage;
+import dev.mure.manager.planning.OutageMessage;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.StateTime;
@@ -63,7 +63,7 @@ final class LivenessPlanner implements Planner {
 
     private static String message(ClusterState state, Session session, long graceMillis) {
         Instant since = Instant.ofEpochSecond(StateTime.wallTime(state, session.getLostClockMillis()).getSeconds());
-        return Outage.message(since, graceMillis);
+        return OutageMessage.message(since, graceMillis);
     }
 
     private static long leaderSinceMillis(ClusterState state) {

@@ -4,7 +4,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
@@ -32,7 +32,7 @@ final class ReaperPlanner implements Planner {
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Draft plan = new Plan.Draft();
         for (Task task : changed.tasksIn(state)) {
-            if (!TaskStates.wanted(task) && (toBeRemoved(task) || TaskFate.unassigned(task))) {
+            if (!TaskStates.wanted(task) && (toBeRemoved(task) || EffectiveTaskState.unassigned(task))) {
                 forgetWhenGone(state, task, plan);
             }
         }
@@ -54,8 +54,8 @@ final class ReaperPlanner implements Planner {
 
     /** What may still run on a node that is down, with data that is there, is remembered: nobody else may start with it before it has ended. */
     private static boolean isOver(ClusterState state, Task task) {
-        return TaskFate.released(state, task)
-                && !(TaskFate.lost(state, task) && state.node(task.getNodeId()).isPresent()
+        return EffectiveTaskState.released(state, task)
+                && !(EffectiveTaskState.lost(state, task) && state.node(task.getNodeId()).isPresent()
                         && LocalVolumes.hasLastingData(state, task));
     }
 
@@ -80,12 +80,12 @@ final class ReaperPlanner implements Planner {
     }
 
     private static boolean isHistory(ClusterState state, Task task) {
-        return !TaskStates.wanted(task) && !TaskFate.unassigned(task) && isOver(state, task);
+        return !TaskStates.wanted(task) && !EffectiveTaskState.unassigned(task) && isOver(state, task);
     }
 
     /** What an agent of a node that is down still holds is cleared by a verdict when it comes back. */
     private static void forget(ClusterState state, Task task, Plan.Draft plan) {
-        if (TaskFate.lost(state, task)) {
+        if (EffectiveTaskState.lost(state, task)) {
             plan.orphan(task, "the task's node is down");
         }
         plan.remove(task);

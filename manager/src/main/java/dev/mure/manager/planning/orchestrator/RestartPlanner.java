@@ -5,7 +5,7 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -43,7 +43,7 @@ final class RestartPlanner implements Planner {
             return;
         }
         RestartPolicyRule policy = new RestartPolicyRule(state, ids);
-        boolean held = slot.tasks().stream().anyMatch(task -> TaskFate.holds(state, task));
+        boolean held = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holds(state, task));
         if (!held) {
             Optional<Task> replacement = policy.replacementOf(out, slot.id());
             replacement.ifPresent(plan::create);
@@ -58,8 +58,8 @@ final class RestartPlanner implements Planner {
 
     /** What is bound to a node that is down can't be anywhere else: it goes on when the node is back. */
     private static boolean isOut(ClusterState state, Task task) {
-        boolean lost = TaskFate.lost(state, task) && task.getOnlyNodeId().isEmpty();
-        return TaskStates.ended(task) || lost || TaskFate.givenUp(state, task);
+        boolean lost = EffectiveTaskState.lost(state, task) && task.getOnlyNodeId().isEmpty();
+        return TaskStates.ended(task) || lost || EffectiveTaskState.givenUp(state, task);
     }
 
     /**
@@ -67,9 +67,9 @@ final class RestartPlanner implements Planner {
      * to take its place it does so for the sake of its data.
      */
     private static boolean mayGoOn(ClusterState state, Slot slot, Task task, boolean held) {
-        return TaskFate.lost(state, task) && !TaskFate.givenUp(state, task)
+        return EffectiveTaskState.lost(state, task) && !EffectiveTaskState.givenUp(state, task)
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 && (held || (slot.wanted().size() == 1 && LocalVolumes.hasLastingData(state, task)))
-                && slot.others(task).stream().noneMatch(other -> TaskFate.serves(state, other));
+                && slot.others(task).stream().noneMatch(other -> EffectiveTaskState.serves(state, other));
     }
 }

@@ -5,7 +5,7 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Restart;
@@ -56,7 +56,7 @@ final class RestartPolicyRule {
     }
 
     private Optional<Task> replacementOf(Task task, SlotId slot) {
-        RestartPolicy policy = TaskFate.restartPolicy(state, task);
+        RestartPolicy policy = EffectiveTaskState.restartPolicy(state, task);
         if (!allows(policy, task)) {
             return Optional.empty();
         }
@@ -113,7 +113,7 @@ final class RestartPolicyRule {
     }
 
     private static boolean isBlameless(Task task) {
-        return !TaskStates.ended(task) || TaskFate.gaveWayForRegistry(task);
+        return !TaskStates.ended(task) || EffectiveTaskState.gaveWayForRegistry(task);
     }
 
     private static boolean ranWell(RestartPolicy policy, Task task) {

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Task;
@@ -41,14 +41,14 @@ final class ScaleDown {
     }
 
     private int copyIndex(Slot slot, Map<String, Integer> copies) {
-        List<Task> holding = slot.tasks().stream().filter(task -> TaskFate.holds(state, task)).toList();
-        return holding.size() == 1 && !TaskFate.unassigned(holding.getFirst())
+        List<Task> holding = slot.tasks().stream().filter(task -> EffectiveTaskState.holds(state, task)).toList();
+        return holding.size() == 1 && !EffectiveTaskState.unassigned(holding.getFirst())
                 ? copies.merge(holding.getFirst().getNodeId(), 1, Integer::sum)
                 : Integer.MAX_VALUE;
     }
 
     private boolean running(Slot slot) {
-        return slot.tasks().stream().anyMatch(task -> TaskFate.holds(state, task) && TaskStates.running(task));
+        return slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holds(state, task) && TaskStates.running(task));
     }
 
     private record Ranked(Slot slot, int copyIndex) {}

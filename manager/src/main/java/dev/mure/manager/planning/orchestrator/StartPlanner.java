@@ -1,13 +1,13 @@
 package dev.mure.manager.planning.orchestrator;
 
-import dev.mure.manager.planning.Arrivals;
+import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
-import dev.mure.manager.planning.RestartPause;
+import dev.mure.manager.planning.RestartDelay;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
@@ -51,7 +51,7 @@ final class StartPlanner implements Planner {
 
     /** When a service is held no longer, none of its tasks has changed. */
     private static Collection<Slot> toLookAt(ClusterState state, Changes changed) {
-        List<Service> released = changed.servicesIn(state).stream().filter(Arrivals::isStarted).toList();
+        List<Service> released = changed.servicesIn(state).stream().filter(ImportPhases::isStarted).toList();
         if (released.isEmpty()) {
             return changed.slotsIn(state);
         }
@@ -63,23 +63,23 @@ final class StartPlanner implements Planner {
     }
 
     private static void letStart(ClusterState state, Slot slot, Task task, long nowMillis, Plan.Draft plan) {
-        if (Arrivals.isHeld(state, task)) {
+        if (ImportPhases.isHeld(state, task)) {
             return;
         }
         List<Task> others = slot.others(task);
-        if (others.stream().anyMatch(other -> TaskFate.holds(state, other) && !heldBack(state, other))) {
+        if (others.stream().anyMatch(other -> EffectiveTaskState.holds(state, other) && !heldBack(state, other))) {
             return;
         }
-        long pausedUntil = RestartPause.endMillis(state, task);
+        long pausedUntil = RestartDelay.endMillis(state, task);
         if (pausedUntil > nowMillis) {
             plan.wake(TimerKey.task(task.getId()), pausedUntil);
             return;
         }
-        List<Task> lost = others.stream().filter(other -> TaskFate.lost(state, other)).toList();
+        List<Task> lost = others.stream().filter(other -> EffectiveTaskState.lost(state, other)).toList();
         if (!lost.isEmpty() && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
             return;
         }
-        List<Task> stopping = others.stream().filter(other -> !TaskFate.released(state, other)).toList();
+        List<Task> stopping = others.stream().filter(other -> !EffectiveTaskState.released(state, other)).toList();
         if (stopping.isEmpty()) {
             // First, so that never two of them are to run, even if the plan is cut in between.
             lost.stream()
@@ -92,6 +92,6 @@ final class StartPlanner implements Planner {
     }
 
     private static boolean heldBack(ClusterState state, Task task) {
-        return TaskFate.holds(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_READY;
+        return EffectiveTaskState.holds(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_READY;
     }
 }

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Node;
@@ -31,7 +31,7 @@ public final class FailureRule {
     public boolean isFailure(Task ended) {
         return switch (ended.getStatus().getState()) {
             case TASK_STATE_ORPHANED -> false;
-            case TASK_STATE_COMPLETE -> !TaskFate.accomplished(state, ended);
+            case TASK_STATE_COMPLETE -> !EffectiveTaskState.accomplished(state, ended);
             default -> ended.getStatus().getState() != TaskState.UNRECOGNIZED;
         };
     }
@@ -46,7 +46,7 @@ public final class FailureRule {
         if (failed.getStatus().getFailure() != FailureKind.FAILURE_KIND_INFRASTRUCTURE) {
             return false;
         }
-        if (serves && TaskFate.gaveWayForRegistry(failed)) {
+        if (serves && EffectiveTaskState.gaveWayForRegistry(failed)) {
             slot.setInfrastructureFailures(Math.max(1, slot.getInfrastructureFailures()))
                     .setLastInfrastructureTaskId(failed.getId());
             return true;
@@ -63,7 +63,7 @@ public final class FailureRule {
 
     /** When a slot is tried again whose new task failed while the old one serves: after the restart delay, but never at once. */
     long retryAt(Task failed) {
-        long delay = StateTime.millis(TaskFate.restartPolicy(state, failed).getDelay());
+        long delay = StateTime.millis(EffectiveTaskState.restartPolicy(state, failed).getDelay());
         return failed.getStatus().getClockMillis() + Math.max(1, delay);
     }
 

@@ -7,7 +7,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -115,7 +115,7 @@ public final class RevisionPlanner implements Planner {
         for (Slot slot : slots) {
             Optional<Task> runs = slot.tasks()
                     .stream()
-                    .filter(task -> TaskFate.holds(state, task) && TaskStates.running(task))
+                    .filter(task -> EffectiveTaskState.holds(state, task) && TaskStates.running(task))
                     .filter(current::clean)
                     .findFirst()
                     .or(() -> accomplished(state, current, slot));
@@ -129,7 +129,7 @@ public final class RevisionPlanner implements Planner {
 
     private static Optional<Task> accomplished(ClusterState state, CurrentSpec current, Slot slot) {
         return slot.wanted().isEmpty()
-                ? slot.last().filter(task -> TaskFate.accomplished(state, task) && current.clean(task))
+                ? slot.last().filter(task -> EffectiveTaskState.accomplished(state, task) && current.clean(task))
                 : Optional.empty();
     }
 }

@@ -63,7 +63,7 @@ public final class RolloutControl {
     /** Begins that many more slots, then pauses. Also while it is under way. */
     public static Outcome step(ClusterState state, Service service, int slots, long nowMillis) {
         UnaryOperator<Rollout.Builder> steps =
-                rollout -> rollout.setStepUntilSlots(new Progress(rollout.buildPartial()).begun() + slots);
+                rollout -> rollout.setStepUntilSlots(new RolloutDraft(rollout.buildPartial()).begun() + slots);
         return state.rollout(service.getId()).filter(RolloutStates::underWay).isPresent()
                 ? changed(state.rollout(service.getId()).get(), steps)
                 : goOn(state, service, nowMillis, steps, "stepped");
@@ -159,8 +159,8 @@ public final class RolloutControl {
             case PAUSE_CAUSE_FAILURE, PAUSE_CAUSE_NO_PROGRESS -> true;
             default -> false;
         };
-        List<SlotMove> moves = SlotMove.allOf(state, service);
-        Progress progress = new Progress(paused);
+        List<SlotTransition> moves = SlotTransition.allOf(state, service);
+        RolloutDraft progress = new RolloutDraft(paused);
         Rollout goingOn = forgive
                 ? RolloutStart.forgiven(state, service, paused, nowMillis)
                 : RolloutStart.goingOn(paused, UpdatePolicy.of(service, paused.getPolicy(), moves.size()), nowMillis);

@@ -81,8 +81,8 @@ public final class RolloutPlanner implements Planner {
             return;
         }
         List<Slot> slots = Slot.existingOf(state, service.getId());
-        List<SlotMove> moves = SlotMove.allOf(state, service, slots);
-        for (SlotMove move : moves) {
+        List<SlotTransition> moves = SlotTransition.allOf(state, service, slots);
+        for (SlotTransition move : moves) {
             move.superfluous().forEach(plan::takeBack);
         }
         Optional<Rollout> current = current(state, service, moves, known, nowMillis);
@@ -104,12 +104,12 @@ public final class RolloutPlanner implements Planner {
      * The rollout to the service's revision: the known one, or a new one if there is something to move. None if the known one led
      * elsewhere and nothing is to be moved, as after an update that is taken back before it began.
      */
-    private static Optional<Rollout> current(ClusterState state, Service service, List<SlotMove> moves,
+    private static Optional<Rollout> current(ClusterState state, Service service, List<SlotTransition> moves,
             Optional<Rollout> known,
             long nowMillis) {
         return known.filter(rollout -> rollout.getToRevision() == service.getRevision())
                 .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout)
-                        || moves.stream().noneMatch(SlotMove::dirty))
+                        || moves.stream().noneMatch(SlotTransition::dirty))
                 .or(() -> RolloutStart.begun(state, service, moves, known, nowMillis));
     }
 }

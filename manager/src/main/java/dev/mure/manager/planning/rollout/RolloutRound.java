@@ -7,9 +7,9 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
-import dev.mure.manager.planning.scheduler.ClusterRoom;
+import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -38,7 +38,7 @@ final class RolloutRound {
 
     private final ClusterState state;
     private final Service service;
-    private final List<SlotMove> moves;
+    private final List<SlotTransition> moves;
     private final List<Slot> slots;
     private final UpdatePolicy policy;
     private final SlotOrder order;
@@ -46,7 +46,7 @@ final class RolloutRound {
     private final IdSource ids;
     private final long nowMillis;
 
-    RolloutRound(ClusterState state, Service service, UpdateConfig config, List<Slot> slots, List<SlotMove> moves,
+    RolloutRound(ClusterState state, Service service, UpdateConfig config, List<Slot> slots, List<SlotTransition> moves,
             IdSource ids, long nowMillis) {
         this.state = state;
         this.service = service;
@@ -64,11 +64,11 @@ final class RolloutRound {
         if (!RolloutStates.underWay(known) && !RolloutStates.paused(known)) {
             return known;
         }
-        Progress progress = new Progress(known);
+        RolloutDraft progress = new RolloutDraft(known);
         progress.retain(slots.stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
         progress.suspend(
                 moves.stream().filter(move -> !move.waitsForRegistry() && waitsForData(move).isEmpty())
-                        .map(SlotMove::number)
+                        .map(SlotTransition::number)
                         .collect(Collectors.toSet()),
                 nowMillis + policy.startDeadlineMillis() + policy.minHealthyMillis());
         takeOver(progress);
@@ -89,7 +89,7 @@ final class RolloutRound {
             }
         }
         moveOn(progress, plan);
-        SlotMove.waitingOf(state, service, slots).forEach(move -> takeBackUnbegun(move, progress, plan));
+        SlotTransition.waitingOf(state, service, slots).forEach(move -> takeBackUnbegun(move, progress, plan));
         if (underWay(progress)) {
             new Stages(policy, nowMillis).pauseOrPass(state, moves, progress).ifPresent(at -> wake(at, plan));
         }
@@ -110,21 +110,21 @@ final class RolloutRound {
      * A slot in which the new task runs beside the old one already, by another rollout or before its node was lost, is in work, be it
      * out of turn: it is finished first, also while this rollout is paused.
      */
-    private void takeOver(Progress progress) {
+    private void takeOver(RolloutDraft progress) {
         moves.stream()
                 .filter(move -> move.runsBeside() && !progress.begun(move.number()))
                 .forEach(move -> progress.begin(move.number(), nowMillis, deadline(move))
                         .setOrder(UpdateConfig.Order.START_FIRST));
     }
 
-    private static boolean underWay(Progress progress) {
+    private static boolean underWay(RolloutDraft progress) {
         return RolloutStates.underWay(progress.rollout().buildPartial());
     }
 
     // ---- when it goes wrong
 
     /** Not while somebody has it paused, or while it is paused for this reason already; where it pauses by plan it is watched. */
-    private boolean failuresMatter(Progress progress) {
+    private boolean failuresMatter(RolloutDraft progress) {
         return policy.failureAction() != FailureAction.CONTINUE && (underWay(progress)
                 || switch (progress.rollout().getPauseCause()) {
                     case PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE -> true;
@@ -133,7 +133,7 @@ final class RolloutRound {
     }
 
     /** Turns back if the policy says so and there is something to go back to, and that is the answer; else it is paused. */
-    private Optional<Rollout> giveUp(PauseCause cause, String why, Progress progress) {
+    private Optional<Rollout> giveUp(PauseCause cause, String why, RolloutDraft progress) {
         Rollout.Builder rollout = progress.rollout();
         boolean back = policy.failureAction() == FailureAction.ROLLBACK
                 && !RolloutStates.rollback(rollout.buildPartial());
@@ -152,7 +152,7 @@ final class RolloutRound {
                 .build());
     }
 
-    private boolean outOfTime(Progress progress, Plan.Draft plan) {
+    private boolean outOfTime(RolloutDraft progress, Plan.Draft plan) {
         long deadline = progress.rollout().getProgressDeadlineClockMillis();
         if (moved(progress) || deadline == 0 || progress.rollout().getCanaryUntilClockMillis() > 0) {
             return false;
@@ -162,7 +162,7 @@ final class RolloutRound {
     }
 
     /** Of the first slot that is in work or has failed what it waits for, in the words that its task has for it. */
-    private String whatIsMissing(Progress progress) {
+    private String whatIsMissing(RolloutDraft progress) {
         return moves.stream()
                 .filter(move -> move.dirty() || progress.inWork(move.number()))
                 .filter(move -> progress.of(move.number()).isPresent())
@@ -179,20 +179,20 @@ final class RolloutRound {
     }
 
     /** Why the new task can't start, if a task of a removed service still uses its data. The old task serves meanwhile. */
-    private Optional<String> waitsForData(SlotMove move) {
+    private Optional<String> waitsForData(SlotTransition move) {
         return move.successor().flatMap(fence::blockerOf).map(fence::describe);
     }
 
     // ---- slots in work
 
     /** Moves on the slots that were begun. While it is paused nothing that serves is stopped any more. */
-    private void moveOn(Progress progress, Plan.Draft plan) {
+    private void moveOn(RolloutDraft progress, Plan.Draft plan) {
         boolean goesOn = underWay(progress);
         DisruptionBudget budget =
-                new DisruptionBudget(state, service, moves.stream().map(SlotMove::slot).toList(), nowMillis);
+                new DisruptionBudget(state, service, moves.stream().map(SlotTransition::slot).toList(), nowMillis);
         int mayStop = budget.left();
-        long mayDouble = policy.lanes() - moves.stream().filter(SlotMove::runsBeside).count();
-        for (SlotMove move : moves) {
+        long mayDouble = policy.lanes() - moves.stream().filter(SlotTransition::runsBeside).count();
+        for (SlotTransition move : moves) {
             Optional<SlotProgress.Builder> slot =
                     progress.of(move.number()).filter(known -> progress.begun(move.number()));
             if (slot.isEmpty()) {
@@ -212,7 +212,7 @@ final class RolloutRound {
     }
 
     /** An old task that does not run is not worth an extra one beside it: it goes when the new one is prepared. */
-    private static boolean startsBeside(SlotMove move, SlotProgress.Builder slot) {
+    private static boolean startsBeside(SlotTransition move, SlotProgress.Builder slot) {
         return move.dirty() && slot.getOrder() == UpdateConfig.Order.START_FIRST
                 && (move.running() || move.runsBeside());
     }
@@ -221,7 +221,7 @@ final class RolloutRound {
      * The slot has its lane but no new task on its way: that one was lost with its node before the swap, or failed and a try is due
      * before the slot serves, or a resume took it away.
      */
-    private void beginAgainIfDue(SlotMove move, SlotProgress.Builder slot, Progress progress, Plan.Draft plan) {
+    private void beginAgainIfDue(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
         boolean missing = move.dirty() || (slot.getRetryClockMillis() > 0 && move.endedForGood());
         if (!missing || slot.getSettledClockMillis() > 0 || !underWay(progress)) {
             return;
@@ -234,7 +234,7 @@ final class RolloutRound {
     }
 
     /** Returns whether a task that runs is told to stop to make way. */
-    private boolean swap(SlotMove move, boolean goesOn, boolean mayStop, SlotProgress.Builder slot,
+    private boolean swap(SlotTransition move, boolean goesOn, boolean mayStop, SlotProgress.Builder slot,
             Plan.Draft plan) {
         // An old task whose node was lost may be back beside a new one that has taken over meanwhile.
         boolean swap = slot.getGood() || (goesOn && move.readyToSwap() && waitsForData(move).isEmpty()
@@ -244,7 +244,7 @@ final class RolloutRound {
             slot.setDeadlineClockMillis(deadline(move));
         }
         for (Task old : move.old()) {
-            if (!TaskStates.ended(old) && (swap || !TaskFate.serves(state, old))) {
+            if (!TaskStates.ended(old) && (swap || !EffectiveTaskState.serves(state, old))) {
                 plan.desire(old, TaskState.TASK_STATE_SHUTDOWN);
                 stops |= TaskStates.running(old);
             }
@@ -253,7 +253,7 @@ final class RolloutRound {
     }
 
     /** The new task runs beside the old one, and takes over when it is good. Returns whether it is told to. */
-    private boolean startBeside(SlotMove move, SlotProgress.Builder slot, boolean mayDouble, Progress progress,
+    private boolean startBeside(SlotTransition move, SlotProgress.Builder slot, boolean mayDouble, RolloutDraft progress,
             Plan.Draft plan) {
         Task successor = move.successor().orElseThrow();
         if (slot.getGood()) {
@@ -266,7 +266,7 @@ final class RolloutRound {
             }
         } else if (successor.getDesired().getState() == TaskState.TASK_STATE_READY && mayDouble
                 && move.readyToRunBeside() && !fence.holdsBack(successor)) {
-            if (ClusterRoom.hasRoomBeside(state, successor)) {
+            if (ClusterCapacity.hasRoomBeside(state, successor)) {
                 plan.desire(successor, TaskState.TASK_STATE_RUNNING);
                 return true;
             }
@@ -278,8 +278,8 @@ final class RolloutRound {
     }
 
     /** A pause leaves alone what is between two tasks, and takes back what only was prepared. */
-    private void takeBack(Progress progress, Plan.Draft plan) {
-        for (SlotMove move : moves) {
+    private void takeBack(RolloutDraft progress, Plan.Draft plan) {
+        for (SlotTransition move : moves) {
             if (move.dirty() && move.preparedAhead().isPresent()) {
                 plan.desire(move.preparedAhead().get(), TaskState.TASK_STATE_REMOVE);
             } else {
@@ -298,7 +298,7 @@ final class RolloutRound {
      * with nobody who watches it: it goes, and the restart policy deals with the old one. What that made in place of a lost task stays, also where it
      * happens to be what the current revision wants.
      */
-    private static void takeBackUnbegun(SlotMove move, Progress progress, Plan.Draft plan) {
+    private static void takeBackUnbegun(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
         if (move.dirty() && !progress.begun(move.number()) && !move.lost()) {
             move.successor()
                     .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY)
@@ -309,10 +309,10 @@ final class RolloutRound {
     // ---- lanes
 
     /** Gives free lanes to the slots whose turn it is. A stage that is not passed limits how many are begun. */
-    private void handOut(Progress progress, Plan.Draft plan) {
+    private void handOut(RolloutDraft progress, Plan.Draft plan) {
         long occupied = moves.stream().filter(move -> occupiesLane(move, progress)).count();
         long free = Math.min(policy.lanes() - occupied, new Stages(policy, nowMillis).left(progress));
-        List<SlotMove> due = due(progress, plan);
+        List<SlotTransition> due = due(progress, plan);
         if (free > 0) {
             inOrder(due, progress).limit(free).forEach(move -> begin(move, progress, plan));
         }
@@ -320,26 +320,26 @@ final class RolloutRound {
             moves.stream()
                     .filter(move -> occupiesLane(move, progress))
                     .mapToLong(move -> progress.of(move.number())
-                            .map(slot -> Progress.laneFreeAt(slot, policy))
+                            .map(slot -> RolloutDraft.laneFreeAt(slot, policy))
                             .orElse(0L))
                     .min()
                     .ifPresent(at -> wake(at, plan));
         }
     }
 
-    private List<SlotMove> due(Progress progress, Plan.Draft plan) {
+    private List<SlotTransition> due(RolloutDraft progress, Plan.Draft plan) {
         return moves.stream().filter(move -> move.dirty() && isDue(move, progress, plan)).toList();
     }
 
-    private Stream<SlotMove> inOrder(List<SlotMove> due, Progress progress) {
-        return due.stream().sorted(TurnOrder.of(state, progress));
+    private Stream<SlotTransition> inOrder(List<SlotTransition> due, RolloutDraft progress) {
+        return due.stream().sorted(SlotPriority.of(state, progress));
     }
 
-    private boolean occupiesLane(SlotMove move, Progress progress) {
-        return progress.of(move.number()).filter(slot -> nowMillis < Progress.laneFreeAt(slot, policy)).isPresent();
+    private boolean occupiesLane(SlotTransition move, RolloutDraft progress) {
+        return progress.of(move.number()).filter(slot -> nowMillis < RolloutDraft.laneFreeAt(slot, policy)).isPresent();
     }
 
-    private boolean isDue(SlotMove move, Progress progress, Plan.Draft plan) {
+    private boolean isDue(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
         Optional<SlotProgress.Builder> slot = progress.of(move.number());
         if (slot.isEmpty()) {
             return true;
@@ -353,21 +353,21 @@ final class RolloutRound {
     }
 
     /** Makes the new task, unless there is one already. An old task that does not serve is not waited for. */
-    private void begin(SlotMove move, Progress progress, Plan.Draft plan) {
+    private void begin(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
         SlotProgress.Builder slot = progress.begin(move.number(), nowMillis, deadline(move));
         order.decide(move, slot);
         if (move.successor().isEmpty()) {
             create(move, plan);
         }
         for (Task old : move.old()) {
-            if (!TaskFate.serves(state, old)) {
+            if (!EffectiveTaskState.serves(state, old)) {
                 plan.desire(old, TaskState.TASK_STATE_SHUTDOWN);
             }
         }
     }
 
     /** Prepares the tasks of the slots whose turn comes next, so that each turn begins with the swap. */
-    private void prepareAhead(Progress progress, Plan.Draft plan) {
+    private void prepareAhead(RolloutDraft progress, Plan.Draft plan) {
         if (!policy.preparesAhead()) {
             return;
         }
@@ -385,24 +385,24 @@ final class RolloutRound {
                 .forEach(move -> create(move, plan));
     }
 
-    private void create(SlotMove move, Plan.Draft plan) {
+    private void create(SlotTransition move, Plan.Draft plan) {
         Slot slot = move.slot();
         Task predecessor = move.serving().stream().findFirst().orElseGet(() -> slot.tasks().getLast());
         plan.create(NewTask.heldBack(ids, slot.id(), service.getRevision(), Optional.of(predecessor)).build());
     }
 
-    private long deadline(SlotMove move) {
+    private long deadline(SlotTransition move) {
         return nowMillis + move.graceMillis() + policy.startDeadlineMillis() + policy.minHealthyMillis();
     }
 
     // ---- the end
 
     /** Every slot is on the new revision and done. */
-    private boolean moved(Progress progress) {
+    private boolean moved(RolloutDraft progress) {
         return moves.stream().noneMatch(move -> move.dirty() || progress.inWork(move.number()));
     }
 
-    private void completeIfDone(Progress progress, Plan.Draft plan) {
+    private void completeIfDone(RolloutDraft progress, Plan.Draft plan) {
         if (!moved(progress)) {
             return;
         }

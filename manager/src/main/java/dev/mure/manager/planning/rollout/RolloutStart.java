@@ -31,15 +31,15 @@ final class RolloutStart {
      * this one replaces left between its old and its new task, so that nothing runs in it, is in work from the start: with the lane
      * that it occupies the limit of the update holds across updates.
      */
-    static Optional<Rollout> begun(ClusterState state, Service service, List<SlotMove> moves,
+    static Optional<Rollout> begun(ClusterState state, Service service, List<SlotTransition> moves,
             Optional<Rollout> replaced, long nowMillis) {
         Set<Integer> inWork = replaced.stream()
                 .flatMap(rollout -> rollout.getSlotsList().stream())
                 .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
                 .map(SlotProgress::getSlot)
                 .collect(Collectors.toSet());
-        List<SlotMove> left = moves.stream().filter(move -> inWork.contains(move.number()) && !move.running()).toList();
-        List<SlotMove> toMove = moves.stream().filter(move -> move.dirty() || left.contains(move)).toList();
+        List<SlotTransition> left = moves.stream().filter(move -> inWork.contains(move.number()) && !move.running()).toList();
+        List<SlotTransition> toMove = moves.stream().filter(move -> move.dirty() || left.contains(move)).toList();
         UpdatePolicy policy = UpdatePolicy.of(service, service.getUpdate(), moves.size());
         return toMove.isEmpty()
                 ? Optional.empty()
@@ -62,7 +62,7 @@ final class RolloutStart {
      */
     static Rollout backTo(ClusterState state, Service service, Service back, Optional<Rollout> replaced,
             String message, long nowMillis) {
-        List<SlotMove> moves = SlotMove.allOf(state, back);
+        List<SlotTransition> moves = SlotTransition.allOf(state, back);
         UpdatePolicy policy = UpdatePolicy.of(service, service.getRollback(), moves.size());
         Optional<Rollout> begun = begun(state, back.toBuilder().setUpdate(service.getRollback()).build(), moves,
                 replaced, nowMillis);
@@ -82,11 +82,11 @@ final class RolloutStart {
      * now on, those that are still to be moved and those that were begun. What failed is tried again at once.
      */
     static Rollout forgiven(ClusterState state, Service service, Rollout rollout, long nowMillis) {
-        List<SlotMove> moves = SlotMove.allOf(state, service);
+        List<SlotTransition> moves = SlotTransition.allOf(state, service);
         UpdatePolicy policy = UpdatePolicy.of(service, rollout.getPolicy(), moves.size());
         List<SlotProgress> carried = new ArrayList<>();
         int left = 0;
-        for (SlotMove move : moves) {
+        for (SlotTransition move : moves) {
             boolean begun = rollout.getSlotsList()
                     .stream()
                     .anyMatch(progress -> progress.getSlot() == move.number()
@@ -123,7 +123,7 @@ final class RolloutStart {
                 .build();
     }
 
-    private static SlotProgress carriedOver(SlotMove move, UpdatePolicy policy, long nowMillis) {
+    private static SlotProgress carriedOver(SlotTransition move, UpdatePolicy policy, long nowMillis) {
         boolean settled = !move.dirty() && move.successor().filter(TaskStates::running).isPresent();
         return SlotProgress.newBuilder()
                 .setSlot(move.number())
@@ -143,7 +143,7 @@ final class RolloutStart {
                 .setProgressDeadlineClockMillis(policy.progressDeadline(nowMillis));
     }
 
-    private static long mostCommonRevision(List<SlotMove> moves) {
+    private static long mostCommonRevision(List<SlotTransition> moves) {
         Map<Long, Long> count = moves.stream()
                 .flatMap(move -> move.old().isEmpty() ? move.slot().last().stream() : Stream.of(move.old().getFirst()))
                 .collect(Collectors.groupingBy(Task::getRevision, Collectors.counting()));

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.planning.scheduler.ClusterRoom;
+import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Revision;
@@ -24,7 +24,7 @@ final class SlotOrder {
     }
 
     /** Notes the order for a slot that takes a lane. With AUTO it is start-first where there is room for both tasks and no data to share. */
-    void decide(SlotMove move, SlotProgress.Builder slot) {
+    void decide(SlotTransition move, SlotProgress.Builder slot) {
         slot.clearOrderReason();
         switch (wanted) {
             case START_FIRST -> slot.setOrder(Order.START_FIRST);
@@ -42,7 +42,7 @@ final class SlotOrder {
         return wanted == Order.AUTO && successor.getNodeId().isEmpty() && !successor.getStatus().getError().isEmpty();
     }
 
-    private Optional<String> missingBeside(SlotMove move) {
+    private Optional<String> missingBeside(SlotTransition move) {
         Optional<Revision> revision = state.currentRevision(service);
         if (revision.filter(next -> LocalVolumes.hasLastingData(next.getTask())).isPresent()) {
             boolean volume = LocalVolumes.hasNamed(revision.get().getTask());
@@ -50,6 +50,6 @@ final class SlotOrder {
         }
         return revision.isEmpty() || move.serving().isEmpty()
                 ? Optional.empty()
-                : ClusterRoom.missingBeside(state, service, revision.get(), move.serving().getFirst());
+                : ClusterCapacity.missingBeside(state, service, revision.get(), move.serving().getFirst());
     }
 }

@@ -31,16 +31,16 @@ final class SlotOutcomes {
     }
 
     /** Notes all; returns the first task whose failure counts for the first time. */
-    Optional<Task> note(List<SlotMove> moves, Progress progress, Plan.Draft plan) {
+    Optional<Task> note(List<SlotTransition> moves, RolloutDraft progress, Plan.Draft plan) {
         Optional<Task> blamed = Optional.empty();
-        for (SlotMove move : moves) {
+        for (SlotTransition move : moves) {
             Optional<Task> counted = note(move, progress, plan);
             blamed = blamed.or(() -> counted);
         }
         return blamed;
     }
 
-    private Optional<Task> note(SlotMove move, Progress progress, Plan.Draft plan) {
+    private Optional<Task> note(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
         Optional<Task> blamed = Optional.empty();
         for (Task ended : move.endedSuccessors()) {
             if (!concerned(move, ended, progress)) {
@@ -68,7 +68,7 @@ final class SlotOutcomes {
     }
 
     /** The new task of a slot that was given up while the old one serves. The next try makes another. */
-    private static void takeBackIfGivenUp(SlotMove move, SlotProgress.Builder slot, Plan.Draft plan) {
+    private static void takeBackIfGivenUp(SlotTransition move, SlotProgress.Builder slot, Plan.Draft plan) {
         boolean givenUp = slot.getSettledClockMillis() > 0 && !slot.getGood();
         if (givenUp && move.dirty() && !move.serving().isEmpty()) {
             move.successor().ifPresent(plan::takeBack);
@@ -79,14 +79,14 @@ final class SlotOutcomes {
      * Every slot that is moved, and every task of the wanted revision that was to start since the rollout began, in a slot that was
      * added meanwhile, say. What ran before and was never touched is none of its business.
      */
-    private static boolean concerned(SlotMove move, Task ended, Progress progress) {
+    private static boolean concerned(SlotTransition move, Task ended, RolloutDraft progress) {
         long ran = ended.getStatus().getRunningClockMillis();
         return move.dirty() || progress.of(move.number()).isPresent() || ran == 0
                 || ran >= progress.rollout().getStartedClockMillis();
     }
 
     /** Counts once per slot; says whether this is that once. */
-    private boolean count(Task failed, String error, SlotProgress.Builder slot, Progress progress) {
+    private boolean count(Task failed, String error, SlotProgress.Builder slot, RolloutDraft progress) {
         slot.setGood(false);
         if (!slot.getFailedTaskId().isEmpty()) {
             return false;
@@ -101,7 +101,7 @@ final class SlotOutcomes {
      * settles only when it does serve: an earlier swap may have left it between two tasks. A failure that is not counted settles
      * nothing.
      */
-    private void settleIfDone(SlotMove move, SlotProgress.Builder slot, Progress progress, Plan.Draft plan) {
+    private void settleIfDone(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
         boolean retries = slot.getRetryClockMillis() > 0 && move.dirty();
         boolean excused = slot.getFailedTaskId().isEmpty() && slot.getInfrastructureFailures() > 0;
         if (retries) {
@@ -128,7 +128,7 @@ final class SlotOutcomes {
     }
 
     /** Running, and healthy, for as long as the policy wants. */
-    private void settleWhenGood(Task task, SlotProgress.Builder slot, Progress progress, Plan.Draft plan) {
+    private void settleWhenGood(Task task, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
         long goodAt = Math.max(slot.getStartedClockMillis(), task.getStatus().getRunningClockMillis())
                 + MinHealthy.millis(state, policy.config(), task);
         if (nowMillis < goodAt) {
@@ -141,7 +141,7 @@ final class SlotOutcomes {
     }
 
     /** Whether the slot's time is over. One that only waits for its turn to stop the old task is not late. */
-    private boolean late(SlotMove move, SlotProgress.Builder slot, Plan.Draft plan) {
+    private boolean late(SlotTransition move, SlotProgress.Builder slot, Plan.Draft plan) {
         boolean waitsForTheBudget =
                 slot.getOrder() != UpdateConfig.Order.START_FIRST && move.readyToSwap() && move.running();
         if (waitsForTheBudget || slot.getDeadlineClockMillis() == 0) {
@@ -152,7 +152,7 @@ final class SlotOutcomes {
     }
 
     /** The slot counts as failed. Where the old task serves, another new one is tried later. */
-    private Optional<Task> giveUp(SlotMove move, SlotProgress.Builder slot, Progress progress) {
+    private Optional<Task> giveUp(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress) {
         Task late = move.successor().orElseGet(() -> move.slot().tasks().getLast());
         String error = late.getStatus().getError().isEmpty()
                 ? late.getStatus().getMessage()

@@ -23,7 +23,7 @@ final class Stages {
     }
 
     /** How many more slots may be begun before the next stage. */
-    long left(Progress progress) {
+    long left(RolloutDraft progress) {
         return next(progress.rollout()).map(stage -> Math.max(0L, (long) stage.slots() - progress.begun()))
                 .orElse(Long.MAX_VALUE);
     }
@@ -34,12 +34,12 @@ final class Stages {
      *
      * @return when to look again, if it is watched until then
      */
-    OptionalLong pauseOrPass(ClusterState state, List<SlotMove> moves, Progress progress) {
+    OptionalLong pauseOrPass(ClusterState state, List<SlotTransition> moves, RolloutDraft progress) {
         Rollout.Builder rollout = progress.rollout();
         Optional<Stage> stage = next(rollout);
         boolean reached = stage.filter(next -> progress.begun() >= next.slots()).isPresent()
                 && moves.stream().noneMatch(move -> progress.inWork(move.number()))
-                && moves.stream().anyMatch(SlotMove::dirty);
+                && moves.stream().anyMatch(SlotTransition::dirty);
         if (!reached) {
             // A canary that is watched may have grown with the service.
             rollout.clearCanaryUntilClockMillis();

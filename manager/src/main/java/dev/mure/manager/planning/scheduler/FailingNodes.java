@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.scheduler;
 
-import dev.mure.manager.planning.RestartPause;
+import dev.mure.manager.planning.RestartDelay;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FailureKind;
@@ -27,7 +27,7 @@ public final class FailingNodes {
     /** Their ids. */
     public static Set<String> of(ClusterState state, String serviceId, long revision, long nowMillis) {
         Map<Integer, List<Task>> failedBySlot = new HashMap<>();
-        long login = RestartPause.loginVersion(state, serviceId, revision);
+        long login = RestartDelay.loginVersion(state, serviceId, revision);
         for (Task task : state.tasksOfService(serviceId)) {
             // What a registry refused to an earlier login says nothing of the node.
             boolean outdated = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE

@@ -3,7 +3,7 @@ package dev.mure.manager.planning.scheduler;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
-import dev.mure.manager.planning.RestartPause;
+import dev.mure.manager.planning.RestartDelay;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -57,8 +57,8 @@ public final class Scheduler implements Planner {
     }
 
     /** Which nodes don't take a task that waits for one, and by which rules: what its error sums up. */
-    public static Function<Task, List<RefusingNode>> refusing(ClusterState state, long nowMillis) {
-        return new Spread(state, nowMillis)::refusing;
+    public static Function<Task, List<RejectedNode>> refusing(ClusterState state, long nowMillis) {
+        return new NodeRanking(state, nowMillis)::refusing;
     }
 
     private Plan placeAll(ClusterState state, long nowMillis) {
@@ -69,12 +69,12 @@ public final class Scheduler implements Planner {
 
     private Placement place(ClusterState state, List<Task> tasks, long nowMillis) {
         Plan.Draft plan = new Plan.Draft();
-        Spread spread = new Spread(state, nowMillis);
+        NodeRanking spread = new NodeRanking(state, nowMillis);
         List<Task> hopeful = new ArrayList<>();
         List<Task> left = new ArrayList<>();
         for (Task task : tasks) {
             if (isHeldOff(state, task, nowMillis)) {
-                plan.wake(TimerKey.task(task.getId()), RestartPause.endMillis(state, task));
+                plan.wake(TimerKey.task(task.getId()), RestartDelay.endMillis(state, task));
             } else {
                 (spread.mayPlace(task) ? hopeful : left).add(task);
             }
@@ -82,7 +82,7 @@ public final class Scheduler implements Planner {
         int placed = 0;
         hopeful.sort(QUEUE);
         for (Task task : hopeful) {
-            Optional<Spread.Seat> seat = spread.place(task);
+            Optional<NodeRanking.Seat> seat = spread.place(task);
             if (seat.isEmpty()) {
                 left.add(task);
             } else if (placed == mostAtOnce) {
@@ -106,7 +106,7 @@ public final class Scheduler implements Planner {
      * wait, or an image that does not exist would be asked for without a pause.
      */
     private static boolean isHeldOff(ClusterState state, Task task, long nowMillis) {
-        return RestartPause.endMillis(state, task) > nowMillis && state.task(task.getPredecessorId())
+        return RestartDelay.endMillis(state, task) > nowMillis && state.task(task.getPredecessorId())
                 .map(before -> before.getStatus().getState())
                 .filter(seen -> seen != TaskState.TASK_STATE_REJECTED)
                 .isEmpty();

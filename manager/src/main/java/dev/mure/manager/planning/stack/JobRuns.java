@@ -2,7 +2,7 @@ package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.DeployedSettings;
@@ -25,7 +25,7 @@ public final class JobRuns {
 
     static boolean isFinished(ClusterState state, Service job, Slot slot) {
         CurrentSpec current = new CurrentSpec(state, job);
-        return slot.tasks().stream().anyMatch(task -> current.inRun(task) && TaskFate.accomplished(state, task));
+        return slot.tasks().stream().anyMatch(task -> current.inRun(task) && EffectiveTaskState.accomplished(state, task));
     }
 
     /** Whether a rollback found the job unfinished, and neither that run nor one started by hand has finished since. */
@@ -39,7 +39,7 @@ public final class JobRuns {
     }
 
     public static boolean isStarted(ClusterState state, Task task) {
-        return TaskFate.serves(state, task)
+        return EffectiveTaskState.serves(state, task)
                 && !TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
     }
 
@@ -49,7 +49,7 @@ public final class JobRuns {
      */
     public static boolean isRunning(ClusterState state, Service job) {
         return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task)
-                || (TaskFate.holds(state, task) && !TaskFate.unassigned(task) && task.getStatus().getError().isEmpty()
-                        && !TaskFate.waitsForRegistry(task) && (!task.hasRestart() || TaskFate.serves(state, task))));
+                || (EffectiveTaskState.holds(state, task) && !EffectiveTaskState.unassigned(task) && task.getStatus().getError().isEmpty()
+                        && !EffectiveTaskState.waitsForRegistry(task) && (!task.hasRestart() || EffectiveTaskState.serves(state, task))));
     }
 }

@@ -39,10 +39,10 @@ public final class OmittedServices {
         steps.stream().filter(step -> !step.hasNext() && !step.getGoes())
                 .flatMap(step -> state.serviceByName(step.getServiceName()).stream())
                 .filter(service -> !(service.hasJob() && JobRuns.isFinished(state, service)))
-                .forEach(service -> omitted.put(service.getName(), Handovers.present(state, service.getName())));
+                .forEach(service -> omitted.put(service.getName(), ResourceHandovers.present(state, service.getName())));
         List<Conflict> conflicts = new ArrayList<>();
         for (StackStep step : steps.stream().filter(StackStep::hasNext).toList()) {
-            ServiceSpec present = Handovers.present(state, step.getServiceName());
+            ServiceSpec present = ResourceHandovers.present(state, step.getServiceName());
             omitted.forEach((name, spec) -> {
                 Pair pair = new Pair(step.getNext().getSpec(), present, name, spec, inactive.contains(name));
                 pair.ports(conflicts);
@@ -57,11 +57,11 @@ public final class OmittedServices {
 
         /** The scheduler keeps tasks with the same host port apart; any other overlap is impossible. */
         void ports(List<Conflict> conflicts) {
-            SortedSet<HostPort> shared = Handovers.ports(next);
-            shared.retainAll(Handovers.ports(omitted));
+            SortedSet<HostPort> shared = ResourceHandovers.ports(next);
+            shared.retainAll(ResourceHandovers.ports(omitted));
             for (HostPort port : shared) {
                 boolean ingress = isIngress(next, port) || isIngress(omitted, port);
-                if (ingress || !Handovers.ports(present).contains(port)) {
+                if (ingress || !ResourceHandovers.ports(present).contains(port)) {
                     conflicts.add(new Conflict(next.getName(), ingress,
                             "publish: port " + port.number() + " is already in use by " + other()));
                 }

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.storage;
 
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
@@ -57,7 +57,7 @@ public final class DataLocator {
                         .stream()
                         .filter(slot -> binds(holder.getNodeId(), slot))
                         .forEach(slot -> homes.put(slot, holder.getNodeId()));
-                VolumeNotes.users(holder)
+                VolumeRecords.users(holder)
                         .forEach(slot -> servicesByNode.computeIfAbsent(holder.getNodeId(), none -> new HashSet<>())
                                 .add(slot.getServiceId()));
             }
@@ -144,7 +144,7 @@ public final class DataLocator {
     private Optional<String> nodeOfWorking(String volume, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .filter(other -> TaskStates.occupies(other) && !TaskFate.lost(state, other) && mayHaveStarted(other)
+                .filter(other -> TaskStates.occupies(other) && !EffectiveTaskState.lost(state, other) && mayHaveStarted(other)
                         && volumesOf(other).contains(volume))
                 .map(Task::getNodeId)
                 .reduce((older, newer) -> newer);

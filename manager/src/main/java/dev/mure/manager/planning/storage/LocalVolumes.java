@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.storage;
 
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.v1.Label;
@@ -53,7 +53,7 @@ public final class LocalVolumes {
     static List<String> filledIn(List<String> names, ClusterState state, Task task) {
         return names.stream().noneMatch(TaskTemplate::isValue)
                 ? names
-                : names.stream().map(name -> FilledSpec.value(state, task, name)).distinct().sorted().toList();
+                : names.stream().map(name -> ExpandedSpec.value(state, task, name)).distinct().sorted().toList();
     }
 
     /** Whether a task uses any volume that outlives it. */

@@ -37,14 +37,14 @@ public final class NodeRemoval {
                         .build());
             }
         }
-        for (NamedObject volume : VolumeNotes.on(state, node.getId())) {
+        for (NamedObject volume : VolumeRecords.on(state, node.getId())) {
             mutations.add(Mutation.newBuilder().setPutObject(without(volume, node, release)).build());
         }
         return mutations;
     }
 
     private static NamedObject without(NamedObject volume, Node node, boolean release) {
-        return VolumeNotes.with(volume, volume.getVolume()
+        return VolumeRecords.with(volume, volume.getVolume()
                 .getHoldersList()
                 .stream()
                 .flatMap(holder -> holder.getNodeId().equals(node.getId())

@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.storage;
 
-import dev.mure.manager.planning.TaskFate;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
@@ -35,7 +35,7 @@ public final class RemovalFence {
 
     /** Whether a prepared task must not be told to run yet. Without a node it waits for one if any node may have a blocker. */
     public boolean holdsBack(Task task) {
-        return TaskFate.unassigned(task) ? mayBlock(task) : blockerOf(task).isPresent();
+        return EffectiveTaskState.unassigned(task) ? mayBlock(task) : blockerOf(task).isPresent();
     }
 
     /** Whether the first task of a new slot must go through the start gate instead of running at once. */
@@ -97,7 +97,7 @@ public final class RemovalFence {
 
     private List<DataClaim> claims(Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
-                .map(revision -> DataClaim.of(revision.getTask(), text -> FilledSpec.value(state, task, text)))
+                .map(revision -> DataClaim.of(revision.getTask(), text -> ExpandedSpec.value(state, task, text)))
                 .orElse(List.of());
     }
 

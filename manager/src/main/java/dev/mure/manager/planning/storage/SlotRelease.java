@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.storage;
 
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
@@ -25,7 +25,7 @@ public final class SlotRelease {
     public static NamedObject of(ClusterState state, NamedObject volume) {
         List<VolumeHolder> holders = new ArrayList<>();
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
-            holders.add(VolumeNotes.withSlots(holder, slot -> runs(state, slot, holder)));
+            holders.add(VolumeRecords.withSlots(holder, slot -> runs(state, slot, holder)));
         }
         DataLocator data = new DataLocator(state);
         for (Task task : state.unassignedTasks()) {
@@ -33,12 +33,12 @@ public final class SlotRelease {
                 Set<String> nodes = Optional.<Set<String>>ofNullable(data.binding(task).get(volume.getName()))
                         .orElseGet(Set::of);
                 holders.replaceAll(holder -> nodes.contains(holder.getNodeId())
-                        && VolumeNotes.users(holder).findAny().isPresent()
-                                ? VolumeNotes.released(holder, DataLocator.slotOf(task))
+                        && VolumeRecords.users(holder).findAny().isPresent()
+                                ? VolumeRecords.released(holder, DataLocator.slotOf(task))
                                 : holder);
             }
         }
-        return VolumeNotes.with(volume, holders);
+        return VolumeRecords.with(volume, holders);
     }
 
     /** It was looked at, and no node that has its data takes it. */
@@ -49,7 +49,7 @@ public final class SlotRelease {
     private static boolean runs(ClusterState state, SlotKey slot, VolumeHolder holder) {
         return state.tasksOfSlot(slot.getServiceId(), slot.getSlot())
                 .stream()
-                .anyMatch(task -> task.getNodeId().equals(holder.getNodeId()) && !TaskFate.lost(state, task)
+                .anyMatch(task -> task.getNodeId().equals(holder.getNodeId()) && !EffectiveTaskState.lost(state, task)
                         && (TaskStates.running(task)
                                 || task.getStatus().getState() == TaskState.TASK_STATE_STARTING));
     }

@@ -31,7 +31,7 @@ public final class VolumeDeletions {
 
     /** Has all of its nodes delete a volume. */
     public static NamedObject order(NamedObject volume) {
-        return VolumeNotes.with(volume, volume.getVolume()
+        return VolumeRecords.with(volume, volume.getVolume()
                 .getHoldersList()
                 .stream()
                 .map(holder -> holder.toBuilder()
@@ -69,6 +69,6 @@ public final class VolumeDeletions {
                 holders.add(holder.toBuilder().setError(deletion.getError()).build());
             }
         }
-        return VolumeNotes.with(volume, holders);
+        return VolumeRecords.with(volume, holders);
     }
 }

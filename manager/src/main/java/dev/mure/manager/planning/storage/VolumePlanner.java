@@ -7,8 +7,8 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.TaskFate;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
@@ -46,7 +46,7 @@ public final class VolumePlanner implements Planner {
         }
         for (NamedObject volume : toLookAt(state, changed)) {
             NamedObject known = next.getOrDefault(volume.getName(), volume);
-            next.put(volume.getName(), VolumeNotes.keeping(known, holder -> counts(state, holder)));
+            next.put(volume.getName(), VolumeRecords.keeping(known, holder -> counts(state, holder)));
         }
         Plan.Draft plan = new Plan.Draft();
         next.forEach((name, volume) -> put(state, volume, plan));
@@ -57,13 +57,13 @@ public final class VolumePlanner implements Planner {
     private static void note(ClusterState state, String serviceId, int slot, Map<String, NamedObject> next) {
         Map<String, Task> users = new TreeMap<>();
         for (Task task : state.tasksOfSlot(serviceId, slot)) {
-            if (hasStarted(task) && TaskStates.wanted(task) && !TaskFate.lost(state, task)) {
+            if (hasStarted(task) && TaskStates.wanted(task) && !EffectiveTaskState.lost(state, task)) {
                 LocalVolumes.of(state, task).forEach(volume -> users.put(volume, task));
             }
         }
         users.forEach((name, task) -> noteUse(state, name, task, next));
         for (Task task : state.tasksOfSlot(serviceId, slot)) {
-            if (TaskStates.wanted(task) && !TaskFate.lost(state, task) && !hasStarted(task)) {
+            if (TaskStates.wanted(task) && !EffectiveTaskState.lost(state, task) && !hasStarted(task)) {
                 noteStart(state, task, next);
             }
         }
@@ -71,7 +71,7 @@ public final class VolumePlanner implements Planner {
 
     /** The slot of a task has its data on the task's node. */
     static void noteUse(ClusterState state, String volume, Task task, Map<String, NamedObject> next) {
-        next.put(volume, VolumeNotes.with(known(state, volume, task, next), task.getNodeId(),
+        next.put(volume, VolumeRecords.with(known(state, volume, task, next), task.getNodeId(),
                 DataLocator.slotOf(task), service -> state.service(service).isEmpty()));
     }
 
@@ -79,10 +79,10 @@ public final class VolumePlanner implements Planner {
         SlotKey slot = DataLocator.slotOf(task);
         for (String name : LocalVolumes.of(state, task)) {
             if (task.getStatus().getState() == TaskState.TASK_STATE_STARTING) {
-                next.put(name, VolumeNotes.starting(known(state, name, task, next), task.getNodeId(), slot));
+                next.put(name, VolumeRecords.starting(known(state, name, task, next), task.getNodeId(), slot));
             } else if (task.getStatus().getState() == TaskState.TASK_STATE_FAILED && !mayOthersHaveWritten(state, task)
                     && state.objectNamed(NamedObject.KindCase.VOLUME, name).isPresent()) {
-                next.put(name, VolumeNotes.notStarted(known(state, name, task, next), task.getNodeId(), slot));
+                next.put(name, VolumeRecords.notStarted(known(state, name, task, next), task.getNodeId(), slot));
             }
         }
     }
@@ -100,7 +100,7 @@ public final class VolumePlanner implements Planner {
     private static NamedObject known(ClusterState state, String volume, Task user, Map<String, NamedObject> next) {
         return Optional.ofNullable(next.get(volume))
                 .or(() -> state.objectNamed(NamedObject.KindCase.VOLUME, volume))
-                .orElseGet(() -> VolumeNotes.begin(volume, FilledSpec.of(state, user)));
+                .orElseGet(() -> VolumeRecords.begin(volume, ExpandedSpec.of(state, user)));
     }
 
     /** Of one that failed older agents tell it by an exit code only. */
@@ -121,7 +121,7 @@ public final class VolumePlanner implements Planner {
                 for (SlotKey released : holder.getReleasedSlotsList()) {
                     if (!moves(state, Slot.of(state, new SlotId(released.getServiceId(), released.getSlot())))) {
                         next.put(volume.getName(),
-                                VolumeNotes.settled(next.getOrDefault(volume.getName(), volume), released));
+                                VolumeRecords.settled(next.getOrDefault(volume.getName(), volume), released));
                     }
                 }
             }
@@ -132,7 +132,7 @@ public final class VolumePlanner implements Planner {
     private static boolean moves(ClusterState state, Slot slot) {
         List<Task> wanted = slot.wanted();
         return wanted.size() > 1 || wanted.stream()
-                .anyMatch(task -> TaskFate.unassigned(task) || Eviction.due(state, task) || state
+                .anyMatch(task -> EffectiveTaskState.unassigned(task) || Eviction.due(state, task) || state
                         .service(task.getServiceId())
                         .filter(service -> !new CurrentSpec(state, service).clean(task))
                         .isPresent());
@@ -153,7 +153,7 @@ public final class VolumePlanner implements Planner {
     /** What went with a node that was removed counts as long as somebody waits for it. */
     private static boolean counts(ClusterState state, VolumeHolder holder) {
         return state.node(holder.getNodeId()).isPresent() || (!holder.getRemovedNodeName().isEmpty()
-                && !holder.getDeleting() && VolumeNotes.users(holder).findAny().isPresent());
+                && !holder.getDeleting() && VolumeRecords.users(holder).findAny().isPresent());
     }
 
     private static void put(ClusterState state, NamedObject volume, Plan.Draft plan) {

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.traffic;
 
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ShutdownDelay;
@@ -30,7 +30,7 @@ public final class DelayedStops {
 
     /** State time at which the task's shutdown delay ends; empty if it has none, or its stop was released. */
     public OptionalLong endMillis(Task task) {
-        if (!HeldStops.isHeld(state, task) || TaskFate.lost(state, task) || TaskFate.givenUp(state, task)) {
+        if (!HeldStops.isHeld(state, task) || EffectiveTaskState.lost(state, task) || EffectiveTaskState.givenUp(state, task)) {
             return OptionalLong.empty();
         }
         long delay = delayByService.computeIfAbsent(task.getServiceId(),
@@ -41,7 +41,7 @@ public final class DelayedStops {
     private long delayMillis(Service service) {
         long delay = service.getRemoved() ? 0 : ShutdownDelay.millis(service);
         return delay > 0 && state.tasksOfService(service.getId()).stream()
-                .anyMatch(task -> TaskFate.serves(state, task) && TaskStates.running(task)) ? delay : 0;
+                .anyMatch(task -> EffectiveTaskState.serves(state, task) && TaskStates.running(task)) ? delay : 0;
     }
 
     /**

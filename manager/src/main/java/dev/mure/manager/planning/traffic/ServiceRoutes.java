@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.traffic;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.planning.AgentAbility;
-import dev.mure.manager.planning.Arrivals;
+import dev.mure.manager.planning.AgentCompatibility;
+import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -41,7 +41,7 @@ public final class ServiceRoutes {
                 .setServiceName(service.getName())
                 .setStack(StackLabel.in(service.getLabelsList()).orElse(""))
                 // The swarm still answers on them.
-                .addAllPorts(Arrivals.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
+                .addAllPorts(ImportPhases.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllNetworks(networks);
         boolean othersComing = false;
         for (Task task : state.tasksOfService(service.getId())) {
@@ -87,7 +87,7 @@ public final class ServiceRoutes {
         return service.getEndpoint().getPortsList().stream()
                 .filter(port -> port.getProtocol() == PortConfig.Protocol.UDP)
                 .findAny()
-                .filter(port -> AgentAbility.knows(node.getDescription(), port))
+                .filter(port -> AgentCompatibility.knows(node.getDescription(), port))
                 .isPresent();
     }
 

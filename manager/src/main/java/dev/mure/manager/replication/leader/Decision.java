@@ -16,8 +16,8 @@ public interface Decision<R> {
      *
      * @param pending the state with everything decided before, committed or on its way
      * @param nowMillis the state clock
-     * @throws Refusal if the request is not possible; nothing changes, and the refusal too is answered only after what it relies on
+     * @throws RejectedException if the request is not possible; nothing changes, and the refusal too is answered only after what it relies on
      *         is committed
      */
-    Decided<R> decide(ClusterState pending, long nowMillis) throws Refusal;
+    DecisionResult<R> decide(ClusterState pending, long nowMillis) throws RejectedException;
 }

@@ -20,9 +20,9 @@ final class DecisionQueue implements AutoCloseable {
     /** Between two looks whose time is over. A timer for each that waits would wake a thread twice for each decision. */
     private static final Duration LOOK_AT_DEADLINES = Duration.ofMillis(100);
 
-    private final BlockingQueue<Ticket<?>> waiting = new ArrayBlockingQueue<>(PLACES);
+    private final BlockingQueue<PendingDecision<?>> waiting = new ArrayBlockingQueue<>(PLACES);
     /** All that somebody waits for, taken out of the queue or not. */
-    private final Set<Ticket<?>> open = ConcurrentHashMap.newKeySet();
+    private final Set<PendingDecision<?>> open = ConcurrentHashMap.newKeySet();
     private final Thread deadlines;
     /** That thread waits for a decision to come. */
     private volatile boolean resting;
@@ -43,8 +43,8 @@ final class DecisionQueue implements AutoCloseable {
 
     /** See {@link Decisions#commit}. */
     <R> R commit(Decision<R> decision, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Ticket<R> ticket = new Ticket<>(decision, timeout, System.nanoTime());
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        PendingDecision<R> ticket = new PendingDecision<>(decision, timeout, System.nanoTime());
         open.add(ticket);
         if (resting) {
             LockSupport.unpark(deadlines);
@@ -63,12 +63,12 @@ final class DecisionQueue implements AutoCloseable {
     }
 
     /** The next decision, if one comes within that time. */
-    Optional<Ticket<?>> next(long millis) throws InterruptedException {
+    Optional<PendingDecision<?>> next(long millis) throws InterruptedException {
         return Optional.ofNullable(waiting.poll(millis, TimeUnit.MILLISECONDS));
     }
 
     /** Takes out what waits, at most so many. */
-    void drainTo(Collection<? super Ticket<?>> tickets, int most) {
+    void drainTo(Collection<? super PendingDecision<?>> tickets, int most) {
         waiting.drainTo(tickets, most);
     }
 

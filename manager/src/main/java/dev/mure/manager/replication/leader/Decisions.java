@@ -11,10 +11,10 @@ public interface Decisions {
     /**
      * Decides on the pending state and waits for the commit.
      *
-     * @throws Refusal the decision's own; nothing changed
+     * @throws RejectedException the decision's own; nothing changed
      * @throws NotLeadingException this manager does not lead, or is too busy to begin: certainly not applied, ask again or elsewhere
      * @throws OutcomeUnknownException the term ended or the time ran out before the commit was known: perhaps applied
      */
     <R> R commit(Decision<R> decision, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException;
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
 }

@@ -5,8 +5,8 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.replication.raft.CommitOutcome;
-import dev.mure.manager.state.events.EventfulTransaction;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.events.TransactionWithEvents;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TransactionResult;
 import dev.mure.v1.LeaderBegan;
@@ -59,7 +59,7 @@ public final class LeaderLoop implements AutoCloseable {
     private final Runnable giveUpTerm;
     private final DecisionQueue queue;
     private final Semaphore room = new Semaphore(MAX_ENTRIES_ON_THEIR_WAY);
-    private final Agenda agenda = new Agenda();
+    private final WorkQueue agenda = new WorkQueue();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -108,7 +108,7 @@ public final class LeaderLoop implements AutoCloseable {
 
     /** See {@link Decisions#commit}. */
     <R> R commit(Decision<R> decision, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         return queue.commit(decision, timeout);
     }
 
@@ -131,8 +131,8 @@ public final class LeaderLoop implements AutoCloseable {
     }
 
     /** Says that there is a leader again, before it judges anything by the time that has passed. */
-    private Entry begin() {
-        Entry first = new Entry(term);
+    private PendingEntry begin() {
+        PendingEntry first = new PendingEntry(term);
         if (pending.cluster().isPresent()) {
             appendQuietly(stamped(now()).addMutations(
                     Mutation.newBuilder().setLeaderBegan(LeaderBegan.getDefaultInstance())).build(), first);
@@ -151,17 +151,17 @@ public final class LeaderLoop implements AutoCloseable {
     }
 
     private void round(long longestWaitMillis) throws InterruptedException {
-        List<Ticket<?>> tickets = awaitWork(longestWaitMillis);
-        Entry entry = new Entry(term);
-        for (Ticket<?> ticket : tickets) {
+        List<PendingDecision<?>> tickets = awaitWork(longestWaitMillis);
+        PendingEntry entry = new PendingEntry(term);
+        for (PendingDecision<?> ticket : tickets) {
             entry = decide(ticket, entry);
         }
         submit(plan(entry));
     }
 
     /** Returns when there is something to decide or to plan, with what there is to decide. */
-    private List<Ticket<?>> awaitWork(long longestWaitMillis) throws InterruptedException {
-        List<Ticket<?>> tickets = new ArrayList<>();
+    private List<PendingDecision<?>> awaitWork(long longestWaitMillis) throws InterruptedException {
+        List<PendingDecision<?>> tickets = new ArrayList<>();
         if (!agenda.hasUnseen()) {
             queue.next(millisToNextAppointment(longestWaitMillis)).ifPresent(tickets::add);
         }
@@ -181,28 +181,28 @@ public final class LeaderLoop implements AutoCloseable {
         return next.isEmpty() ? most : Math.clamp(next.getAsLong() - now(), 0, most);
     }
 
-    private <R> Entry decide(Ticket<R> ticket, Entry entry) throws InterruptedException {
+    private <R> PendingEntry decide(PendingDecision<R> ticket, PendingEntry entry) throws InterruptedException {
         if (!ticket.takeUp()) {
             return entry;
         }
         long now = now();
         try {
-            Decided<R> decided = decided(ticket, now);
+            DecisionResult<R> decided = decided(ticket, now);
             if (decided.mutations().isEmpty()) {
                 afterEverythingBefore(entry, () -> ticket.answer(decided.answer()));
                 return entry;
             }
             Transaction transaction = transaction(decided, now);
             if (transaction.getSerializedSize() > MAX_REQUEST_BYTES) {
-                throw new Refusal(Refusal.Kind.INVALID,
+                throw new RejectedException(RejectedException.Kind.INVALID,
                         "the request makes a change of " + transaction.getSerializedSize()
                                 + " bytes, at most " + MAX_REQUEST_BYTES + " are possible: make it smaller");
             }
-            Entry roomy = withRoomFor(transaction, entry);
+            PendingEntry roomy = withRoomFor(transaction, entry);
             append(transaction, decided.author(), roomy);
             roomy.afterCommit(() -> ticket.answer(decided.answer()));
             return roomy;
-        } catch (Refusal refusal) {
+        } catch (RejectedException refusal) {
             afterEverythingBefore(entry, () -> ticket.refuse(refusal));
             return entry;
         }
@@ -212,18 +212,18 @@ public final class LeaderLoop implements AutoCloseable {
      * A decision changes nothing but by what it returns, so one that fails is its caller's trouble alone. Giving up the term for it
      * would let a client that tries again take down one leader after the other.
      */
-    private <R> Decided<R> decided(Ticket<R> ticket, long now) throws Refusal {
+    private <R> DecisionResult<R> decided(PendingDecision<R> ticket, long now) throws RejectedException {
         try {
             return ticket.decide(pending, now);
         } catch (RuntimeException | StackOverflowError e) {
             log.error("A request can't be decided", e);
-            throw new Refusal(Refusal.Kind.MISTAKE,
+            throw new RejectedException(RejectedException.Kind.MISTAKE,
                     "this is a mistake in Mure, please report it with the leader's log: " + e);
         }
     }
 
     /** An answer that changes nothing relied on what was decided before it, so it waits for those commits. */
-    private void afterEverythingBefore(Entry entry, Runnable answer) {
+    private void afterEverythingBefore(PendingEntry entry, Runnable answer) {
         if (entry.isEmpty()) {
             var _ = lastCommit.thenRun(answer);
         } else {
@@ -232,7 +232,7 @@ public final class LeaderLoop implements AutoCloseable {
     }
 
     /** Adds the consequences of what changed; they are committed together with it. */
-    private Entry plan(Entry entry) throws InterruptedException {
+    private PendingEntry plan(PendingEntry entry) throws InterruptedException {
         long now = now();
         Changes changes = agenda.take(now, pending, MAX_TASKS_PER_ROUND);
         if (changes.isEmpty()) {
@@ -240,7 +240,7 @@ public final class LeaderLoop implements AutoCloseable {
         }
         Plan plan = planning.run(pending, changes, now);
         agenda.add(plan.wakeups());
-        Entry current = entry;
+        PendingEntry current = entry;
         List<Mutation> mutations = plan.mutations();
         for (int from = 0; from < mutations.size(); from += MAX_MUTATIONS_PER_TRANSACTION) {
             int to = Math.min(mutations.size(), from + MAX_MUTATIONS_PER_TRANSACTION);
@@ -251,28 +251,28 @@ public final class LeaderLoop implements AutoCloseable {
         return current;
     }
 
-    private Entry withRoomFor(Transaction transaction, Entry entry) throws InterruptedException {
+    private PendingEntry withRoomFor(Transaction transaction, PendingEntry entry) throws InterruptedException {
         if (entry.isEmpty() || entry.hasRoomFor(transaction, MAX_DECISIONS_PER_ENTRY, MAX_ENTRY_BYTES)) {
             return entry;
         }
         submit(entry);
-        return new Entry(term);
+        return new PendingEntry(term);
     }
 
-    private void append(Transaction transaction, String author, Entry entry) {
+    private void append(Transaction transaction, String author, PendingEntry entry) {
         ClusterState before = pending;
-        Applied applied = apply(transaction, author, entry);
+        ApplyResult applied = apply(transaction, author, entry);
         agenda.add(Changes.between(before, applied.delta(), applied.state()));
     }
 
     /** Puts nothing on the agenda: the planners have seen what their own plan changes, or are about to look at everything. */
-    private void appendQuietly(Transaction transaction, Entry entry) {
+    private void appendQuietly(Transaction transaction, PendingEntry entry) {
         var _ = apply(transaction, "", entry);
     }
 
-    private Applied apply(Transaction transaction, String author, Entry entry) {
-        EventfulTransaction whole = EventfulTransaction.of(pending, transaction, author);
-        Applied applied = whole.applied();
+    private ApplyResult apply(Transaction transaction, String author, PendingEntry entry) {
+        TransactionWithEvents whole = TransactionWithEvents.of(pending, transaction, author);
+        ApplyResult applied = whole.applied();
         if (applied.results().getFirst() instanceof TransactionResult.Rejected rejected) {
             throw new IllegalStateException("a decision does not fit the state it was made on: " + rejected.reason());
         }
@@ -281,7 +281,7 @@ public final class LeaderLoop implements AutoCloseable {
         return applied;
     }
 
-    private void submit(Entry entry) throws InterruptedException {
+    private void submit(PendingEntry entry) throws InterruptedException {
         if (entry.isEmpty()) {
             return;
         }
@@ -291,7 +291,7 @@ public final class LeaderLoop implements AutoCloseable {
                 .thenAccept(outcome -> settle(entry, outcome));
     }
 
-    private void settle(Entry entry, CommitOutcome outcome) {
+    private void settle(PendingEntry entry, CommitOutcome outcome) {
         switch (outcome) {
             case CommitOutcome.Applied applied -> {
                 try {
@@ -314,7 +314,7 @@ public final class LeaderLoop implements AutoCloseable {
         throw new CompletionException("term " + term + " is over", cause);
     }
 
-    private Transaction transaction(Decided<?> decided, long now) {
+    private Transaction transaction(DecisionResult<?> decided, long now) {
         Transaction.Builder transaction = stamped(now).addAllMutations(decided.mutations());
         decided.request().ifPresent(request -> {
             transaction.setRequest(request);

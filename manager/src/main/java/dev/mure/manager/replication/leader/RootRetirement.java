@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.leader;
 
-import dev.mure.manager.planning.RootExchange;
+import dev.mure.manager.planning.RootRotationRule;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ClusterTrust;
@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the replacement of the cluster's root as soon as {@link RootExchange} says so. The leader alone knows which managers answer, so this
+ * Ends the replacement of the cluster's root as soon as {@link RootRotationRule} says so. The leader alone knows which managers answer, so this
  * is no planner.
  */
-public final class RootRetirement extends TermDuty {
+public final class RootRetirement extends LeaderTask {
 
     private static final Logger log = LoggerFactory.getLogger(RootRetirement.class);
 
@@ -48,15 +48,15 @@ public final class RootRetirement extends TermDuty {
         }
         Set<String> reachable = Set.copyOf(reachablePeers.get());
         try {
-            if (decisions.commit((pending, now) -> decided(RootExchange.end(pending, now, reachable)), period())) {
+            if (decisions.commit((pending, now) -> decided(RootRotationRule.end(pending, now, reachable)), period())) {
                 log.info("The cluster's new root has taken the place of the old one, which is trusted no more");
             }
-        } catch (Refusal | NotLeadingException | OutcomeUnknownException e) {
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             log.debug("Could not look whether the old root can go, trying again: {}", e.getMessage());
         }
     }
 
-    private static Decided<Boolean> decided(Optional<Mutation> end) {
-        return new Decided<>(end.map(List::of).orElse(List.of()), Optional.empty(), end.isPresent());
+    private static DecisionResult<Boolean> decided(Optional<Mutation> end) {
+        return new DecisionResult<>(end.map(List::of).orElse(List.of()), Optional.empty(), end.isPresent());
     }
 }

@@ -40,8 +40,8 @@ public final class TermDecisions implements Decisions {
         }
         try {
             // An answer without a change is given only when everything decided before it is committed.
-            boolean _ = last.commit((pending, now) -> Decided.unchanged(true), timeout);
-        } catch (Refusal | NotLeadingException | OutcomeUnknownException e) {
+            boolean _ = last.commit((pending, now) -> DecisionResult.unchanged(true), timeout);
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             log.info("Not everything was committed before this manager stopped leading: {}", e.getMessage());
         } finally {
             last.close();
@@ -66,7 +66,7 @@ public final class TermDecisions implements Decisions {
 
     @Override
     public <R> R commit(Decision<R> decision, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         LeaderLoop open = current().orElseThrow(() -> new NotLeadingException("this manager does not lead"));
         return open.commit(decision, timeout);
     }

@@ -61,18 +61,18 @@ public final class ForcedRecovery {
      */
     public static Survivor look(RaftSettings settings, PeerTls tls, DataKeys keys)
             throws RaftStartException, InterruptedException {
-        return look(settings, RaftSurroundings.real(tls, keys));
+        return look(settings, RaftEnvironment.real(tls, keys));
     }
 
-    static Survivor look(RaftSettings settings, RaftSurroundings environment)
+    static Survivor look(RaftSettings settings, RaftEnvironment environment)
             throws RaftStartException, InterruptedException {
         return look(settings, environment, false);
     }
 
     /** @param moves the member is to have another address, for which one that is alone leads in vain */
-    private static Survivor look(RaftSettings settings, RaftSurroundings environment, boolean moves)
+    private static Survivor look(RaftSettings settings, RaftEnvironment environment, boolean moves)
             throws RaftStartException, InterruptedException {
-        try (RaftMember member = RaftStart.restart(settings, environment)) {
+        try (RaftMember member = RaftBootstrap.restart(settings, environment)) {
             if (moves && member.voters().size() == 1) {
                 awaitLeadership(member);
             } else {
@@ -108,10 +108,10 @@ public final class ForcedRecovery {
      */
     public static Survivor forceNewCluster(RaftSettings settings, RaftSettings next, PeerTls tls, DataKeys keys)
             throws RaftStartException, InterruptedException {
-        return forceNewCluster(settings, next, RaftSurroundings.real(tls, keys));
+        return forceNewCluster(settings, next, RaftEnvironment.real(tls, keys));
     }
 
-    static Survivor forceNewCluster(RaftSettings settings, RaftSettings next, RaftSurroundings environment)
+    static Survivor forceNewCluster(RaftSettings settings, RaftSettings next, RaftEnvironment environment)
             throws RaftStartException, InterruptedException {
         boolean moved = !next.advertisedAddress().equals(settings.advertisedAddress());
         Survivor survivor = look(settings, environment, moved);
@@ -126,7 +126,7 @@ public final class ForcedRecovery {
         } catch (IOException e) {
             throw new RaftStartException("can't write to " + settings.dataDir() + ": " + e.getMessage(), e);
         }
-        try (RaftMember member = RaftStart.restart(next, environment)) {
+        try (RaftMember member = RaftBootstrap.restart(next, environment)) {
             awaitLeadership(member);
         }
         return survivor;

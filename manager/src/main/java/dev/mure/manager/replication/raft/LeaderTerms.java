@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.voters.Successors;
+import dev.mure.manager.replication.raft.voters.TransferCandidates;
 
 import dev.mure.node.Deadline;
 import java.time.Duration;
@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
 final class LeaderTerms implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTerms.class);
-    private static final Duration LISTENER_PATIENCE = Duration.ofSeconds(10);
+    private static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(10);
 
-    private final LocalServer server;
+    private final LocalRaftServer server;
     private final LongFunction<LeaderTerm> terms;
     private final Duration tick;
     private final Semaphore signal = new Semaphore(0);
@@ -50,7 +50,7 @@ final class LeaderTerms implements AutoCloseable {
      * @param terms makes the term of a number
      * @param tick how often it looks without being told to
      */
-    LeaderTerms(LocalServer server, LongFunction<LeaderTerm> terms, Duration tick) {
+    LeaderTerms(LocalRaftServer server, LongFunction<LeaderTerm> terms, Duration tick) {
         this.server = server;
         this.terms = terms;
         this.tick = tick;
@@ -165,7 +165,7 @@ final class LeaderTerms implements AutoCloseable {
         try {
             open.get().close("leadership is handed over");
             List<String> successors =
-                    Successors.inOrder(server.voters(), server.answers(), server.committed(), answering);
+                    TransferCandidates.inOrder(server.voters(), server.answers(), server.committed(), answering);
             for (String successor : successors) {
                 // Half of what is left, so that there is time for the next one.
                 Duration patience = end.left().dividedBy(2);
@@ -180,10 +180,10 @@ final class LeaderTerms implements AutoCloseable {
         }
     }
 
-    private boolean transfer(String successor, Duration patience) throws InterruptedException {
+    private boolean transfer(String successor, Duration timeout) throws InterruptedException {
         try {
-            boolean done = server.transferTo(successor, patience)
-                    .get(patience.toNanos(), TimeUnit.NANOSECONDS)
+            boolean done = server.transferTo(successor, timeout)
+                    .get(timeout.toNanos(), TimeUnit.NANOSECONDS)
                     .isSuccess();
             log.info("Leadership {} handed over to {}", done ? "is" : "could not be", successor);
             return done;
@@ -243,7 +243,7 @@ final class LeaderTerms implements AutoCloseable {
         }
         notifications.shutdown();
         try {
-            if (!notifications.awaitTermination(LISTENER_PATIENCE.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (!notifications.awaitTermination(LISTENER_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
                 log.warn("A listener does not come to an end");
             }
         } catch (InterruptedException e) {

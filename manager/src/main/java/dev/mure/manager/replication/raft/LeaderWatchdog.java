@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.voters.Answers;
+import dev.mure.manager.replication.raft.voters.PeerResponses;
 
 import java.time.Duration;
 import java.util.function.LongSupplier;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaderWatchdog implements AutoCloseable {
 
-    private final LocalServer server;
+    private final LocalRaftServer server;
     private final LeaderTerms leadership;
     private final Duration limit;
     private final Duration tick;
@@ -27,7 +27,7 @@ final class LeaderWatchdog implements AutoCloseable {
      * @param limit a follower counts if it answered within that time; without a majority for so long the term is closed
      * @param tick how often it looks
      */
-    LeaderWatchdog(LocalServer server, LeaderTerms leadership, Duration limit, Duration tick, LongSupplier nanoTime) {
+    LeaderWatchdog(LocalRaftServer server, LeaderTerms leadership, Duration limit, Duration tick, LongSupplier nanoTime) {
         this.server = server;
         this.leadership = leadership;
         this.limit = limit;
@@ -70,7 +70,7 @@ final class LeaderWatchdog implements AutoCloseable {
     }
 
     private boolean hearsMajority() {
-        Answers answers = server.answers();
+        PeerResponses answers = server.answers();
         return server.voters().majority(peer -> answers.from(peer, limit));
     }
 

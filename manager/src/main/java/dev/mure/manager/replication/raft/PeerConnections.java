@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.raft.mends.PeerRpc;
-import dev.mure.manager.replication.raft.mends.PeerTrafficOnly;
+import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
 import dev.mure.manager.replication.raft.voters.Voter;
 
 import java.io.IOException;
@@ -24,9 +24,9 @@ final class PeerConnections implements AutoCloseable {
     private static final Duration PERIOD = Duration.ofSeconds(2);
     private static final Duration PERIOD_WITHOUT_ANSWER = Duration.ofMillis(250);
     /** A member that has just started, on a machine that is busy, may need seconds for its first answer. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final LocalServer server;
+    private final LocalRaftServer server;
     private final Runnable removed;
     /** Who looks after the connection to a member. */
     private final Map<String, Thread> keepers = new ConcurrentHashMap<>();
@@ -39,7 +39,7 @@ final class PeerConnections implements AutoCloseable {
      *
      * @param removed told when another member says that this one was removed
      */
-    PeerConnections(LocalServer server, Runnable removed) {
+    PeerConnections(LocalRaftServer server, Runnable removed) {
         this.server = server;
         this.removed = removed;
     }
@@ -82,7 +82,7 @@ final class PeerConnections implements AutoCloseable {
         try {
             server.knock(peer);
         } catch (IOException | RuntimeException e) {
-            if (PeerTrafficOnly.saysRemoved(e)) {
+            if (PeerOnlyFilter.saysRemoved(e)) {
                 removed.run();
             } else if (PeerRpc.isUnanswered(e)) {
                 if (isUseless(peer, begun, e)) {
@@ -100,7 +100,7 @@ final class PeerConnections implements AutoCloseable {
     private boolean isUseless(String peer, long begun, Exception failure) {
         return PeerRpc.isUnconnected(failure)
                 ? server.role() != MemberRole.LEADER
-                : System.nanoTime() - heard.computeIfAbsent(peer, _ -> begun) >= PATIENCE.toNanos();
+                : System.nanoTime() - heard.computeIfAbsent(peer, _ -> begun) >= TIMEOUT.toNanos();
     }
 
     @Override

@@ -1,18 +1,18 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.disk.AppliedMark;
-import dev.mure.manager.replication.raft.disk.DiskUse;
+import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
+import dev.mure.manager.replication.raft.disk.DiskUsage;
 import dev.mure.manager.replication.raft.disk.EntryCodec;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.RatisProperties;
-import dev.mure.manager.replication.raft.disk.SnapshotFolder;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.VotersFile;
 import dev.mure.manager.replication.raft.feed.StateFeed;
-import dev.mure.manager.replication.raft.mends.AddressedOnly;
+import dev.mure.manager.replication.raft.mends.RecipientCheck;
 import dev.mure.manager.replication.raft.mends.PeerRpc;
-import dev.mure.manager.replication.raft.voters.Answers;
+import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.vault.LogCipher;
 import dev.mure.manager.state.store.Applier;
@@ -45,7 +45,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * This manager's membership in the cluster. Made by {@link RaftStart}; from then on it takes part in elections, applies what is
+ * This manager's membership in the cluster. Made by {@link RaftBootstrap}; from then on it takes part in elections, applies what is
  * committed, and leads when it is elected. Thread-safe.
  */
 public final class RaftMember implements AutoCloseable {
@@ -62,17 +62,17 @@ public final class RaftMember implements AutoCloseable {
     private final RaftIdentity identity;
     private final RaftSettings settings;
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final MemberDeath fate = new MemberDeath();
+    private final FatalErrorSignal fate = new FatalErrorSignal();
     private final LongAdder leadersFound = new LongAdder();
     private final EntryCodec codec;
     private final StateFeed feed;
-    private final SnapshotFolder folder;
+    private final SnapshotDirectory directory;
     private final SnapshotWriter snapshots;
-    private final AppliedMark applied;
-    private final LocalServer server;
+    private final AppliedIndexFile applied;
+    private final LocalRaftServer server;
     private final LeaderTerms leadership;
     private final LeaderWatchdog watchdog;
-    private final Supervisor supervisor;
+    private final RaftSupervisor supervisor;
     private final PeerConnections paths;
     private final VoterChanges membership;
     private final ScheduledExecutorService deadlines =
@@ -81,34 +81,34 @@ public final class RaftMember implements AutoCloseable {
 
     /** Not started yet. */
     RaftMember(RaftSettings settings, RaftIdentity identity, List<RaftPeer> firstMembers,
-            RaftSurroundings environment)
+            RaftEnvironment environment)
             throws IOException {
         this.settings = settings;
         this.identity = identity;
         feed = new StateFeed(environment.nanoTime());
         codec = new EntryCodec(new LogCipher(environment.keys()));
-        folder = new SnapshotFolder(settings.snapshots().retained(), environment.keys());
-        snapshots = new SnapshotWriter(settings.snapshots(), folder, this::adoptSnapshot, this::commitIndex,
+        directory = new SnapshotDirectory(settings.snapshots().retained(), environment.keys());
+        snapshots = new SnapshotWriter(settings.snapshots(), directory, this::adoptSnapshot, this::commitIndex,
                 environment.nanoTime());
         RaftProperties properties = RatisProperties.of(settings);
         environment.tuning().accept(properties);
         Parameters parameters = new Parameters();
         PeerRpc.use(properties);
         GrpcConfigKeys.Server.setServicesCustomizer(parameters,
-                new AddressedOnly(identity.peerId(), environment.services()));
+                new RecipientCheck(identity.peerId(), environment.services()));
         environment.tls().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls.config()));
-        applied = AppliedMark.open(settings, identity);
-        server = LocalServer.build(RaftPeerId.valueOf(identity.peerId()),
+        applied = AppliedIndexFile.open(settings, identity);
+        server = LocalRaftServer.build(RaftPeerId.valueOf(identity.peerId()),
                 RaftGroup.valueOf(RaftGroupId.valueOf(identity.groupId()), firstMembers),
-                new ReplicatedState(Applier::apply, codec, environment.keys(), feed, folder, snapshots, fate,
+                new ReplicatedState(Applier::apply, codec, environment.keys(), feed, directory, snapshots, fate,
                         applied.noted(), new Observer()),
                 properties, parameters);
         Duration tick = settings.electionTimeoutMin().dividedBy(2);
         leadership = new LeaderTerms(server, this::openTerm, tick);
         watchdog = new LeaderWatchdog(server, leadership, settings.electionTimeoutMax(), tick, environment.nanoTime());
-        supervisor = new Supervisor(server, feed, applied, fate,
+        supervisor = new RaftSupervisor(server, feed, applied, fate,
                 settings.electionTimeoutMax().multipliedBy(SILENT_ELECTIONS));
-        paths = new PeerConnections(server, () -> fate.die(DeathReason.Kind.REMOVED, REMOVED));
+        paths = new PeerConnections(server, () -> fate.die(FatalReason.Kind.REMOVED, REMOVED));
         membership = new VoterChanges(server);
     }
 
@@ -117,7 +117,7 @@ public final class RaftMember implements AutoCloseable {
         try {
             server.start();
         } catch (IOException e) {
-            Optional<DeathReason> reason = fate.reason();
+            Optional<FatalReason> reason = fate.reason();
             close();
             if (reason.isPresent()) {
                 throw new RaftStartException(reason.get().message(), e, reason.get().kind().exitCode());
@@ -202,7 +202,7 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /** What Ratis measures of this member. */
-    public RaftFigures figures() {
+    public RaftStats figures() {
         return server.figures();
     }
 
@@ -211,8 +211,8 @@ public final class RaftMember implements AutoCloseable {
      *
      * @throws IOException if the folder can't be read
      */
-    public DiskUse diskUse() throws IOException {
-        return DiskUse.look(server.logFolder(), folder.newest());
+    public DiskUsage diskUse() throws IOException {
+        return DiskUsage.look(server.logDirectory(), directory.newest());
     }
 
     /** Log index of the newest entry that this member has, committed or not; −1 if it has none. */
@@ -309,7 +309,7 @@ public final class RaftMember implements AutoCloseable {
         if (openTerm().isEmpty()) {
             return List.of();
         }
-        Answers answers = server.answers();
+        PeerResponses answers = server.answers();
         return voters().stream()
                 .map(Voter::peerId)
                 .filter(peer -> answers.from(peer, within))
@@ -356,7 +356,7 @@ public final class RaftMember implements AutoCloseable {
      * Completed, on a thread of its own, when this member can't go on: the process must end with the reason's exit code. Never
      * completed by {@link #close}.
      */
-    public CompletableFuture<DeathReason> died() {
+    public CompletableFuture<FatalReason> died() {
         return fate.died();
     }
 
@@ -383,9 +383,9 @@ public final class RaftMember implements AutoCloseable {
      * applies would never end: it waits to reach the end of the log, and does not apply any more.
      */
     private void awaitOwnEnd() {
-        boolean closesItself = fate.reason().map(DeathReason::kind)
-                .filter(kind -> kind == DeathReason.Kind.UNSUPPORTED || kind == DeathReason.Kind.APPLY_FAILED
-                        || kind == DeathReason.Kind.UNREADABLE)
+        boolean closesItself = fate.reason().map(FatalReason::kind)
+                .filter(kind -> kind == FatalReason.Kind.UNSUPPORTED || kind == FatalReason.Kind.APPLY_FAILED
+                        || kind == FatalReason.Kind.UNREADABLE)
                 .isPresent();
         if (closesItself) {
             try {
@@ -442,7 +442,7 @@ public final class RaftMember implements AutoCloseable {
         public void closed() {
             leadership.lost("this manager stopped");
             boolean removed = server.voters().logIndex() >= 0 && !isVoter(peerId());
-            fate.die(removed ? DeathReason.Kind.REMOVED : DeathReason.Kind.CLOSED,
+            fate.die(removed ? FatalReason.Kind.REMOVED : FatalReason.Kind.CLOSED,
                     removed
                             ? REMOVED
                             : "Ratis has closed its server. If it does so again, look on another manager whether this one was removed");

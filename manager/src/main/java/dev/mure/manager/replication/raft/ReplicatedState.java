@@ -2,20 +2,20 @@ package dev.mure.manager.replication.raft;
 
 import com.google.common.base.Throwables;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.mure.manager.replication.raft.disk.BegunKeys;
+import dev.mure.manager.replication.raft.disk.IntroducedKeys;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.EntryCodec;
 import dev.mure.manager.replication.raft.disk.LogCheck;
 import dev.mure.manager.replication.raft.disk.LogOverlap;
-import dev.mure.manager.replication.raft.disk.SnapshotFolder;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.feed.StateFeed;
-import dev.mure.manager.replication.vault.AlteredException;
+import dev.mure.manager.replication.vault.IntegrityException;
 import dev.mure.manager.replication.vault.DataKey;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyLock;
 import dev.mure.manager.replication.vault.KeyMissingException;
 import dev.mure.manager.replication.vault.UnlockKey;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -84,7 +84,7 @@ final class ReplicatedState extends BaseStateMachine {
 
     /** How a batch changes the state: {@link Applier#apply}, except in a test of what happens when it fails. */
     interface Rules {
-        Applied apply(ClusterState state, Batch batch, long entryTerm);
+        ApplyResult apply(ClusterState state, Batch batch, long entryTerm);
     }
 
     private static final String WAY_OUT = "bring the file of data keys and the log back, or remove this node on another"
@@ -92,15 +92,15 @@ final class ReplicatedState extends BaseStateMachine {
 
     private static final Logger log = LoggerFactory.getLogger(ReplicatedState.class);
     /** Shorter than the leader waits for the answer to a snapshot. */
-    private static final Duration LOAD_PATIENCE = Duration.ofSeconds(20);
+    private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(20);
 
     private final Rules rules;
     private final EntryCodec codec;
     private final DataKeys keys;
     private final StateFeed feed;
-    private final SnapshotFolder snapshots;
+    private final SnapshotDirectory snapshots;
     private final SnapshotWriter writer;
-    private final MemberDeath fate;
+    private final FatalErrorSignal fate;
     private final TermIndex appliedBefore;
     private final Observer observer;
     /** Held from the moment in which a snapshot takes the place of the folder until it is loaded. */
@@ -111,8 +111,8 @@ final class ReplicatedState extends BaseStateMachine {
      *
      * @param appliedBefore what this member is known to have had on its disk and applied
      */
-    ReplicatedState(Rules rules, EntryCodec codec, DataKeys keys, StateFeed feed, SnapshotFolder snapshots,
-            SnapshotWriter writer, MemberDeath fate, TermIndex appliedBefore, Observer observer) {
+    ReplicatedState(Rules rules, EntryCodec codec, DataKeys keys, StateFeed feed, SnapshotDirectory snapshots,
+            SnapshotWriter writer, FatalErrorSignal fate, TermIndex appliedBefore, Observer observer) {
         this.rules = rules;
         this.codec = codec;
         this.keys = keys;
@@ -129,7 +129,7 @@ final class ReplicatedState extends BaseStateMachine {
         super.initialize(server, groupId, storage);
         getLifeCycle().transition(LifeCycle.State.STARTING);
         snapshots.init(storage);
-        Optional<SnapshotFolder.Found> newest = snapshots.rescan();
+        Optional<SnapshotDirectory.Found> newest = snapshots.rescan();
         if (newest.isPresent()) {
             restore(newest.get());
         }
@@ -154,7 +154,7 @@ final class ReplicatedState extends BaseStateMachine {
     private void requireRoomInLog() {
         try {
             Path arrivals = arrivals();
-            Optional<String> objection = SnapshotFolder.arrived(arrivals)
+            Optional<String> objection = SnapshotDirectory.arrived(arrivals)
                     .flatMap(new LogOverlap(division())::objectionTo);
             if (objection.isPresent()) {
                 DurableFiles.deleteTree(arrivals);
@@ -170,9 +170,9 @@ final class ReplicatedState extends BaseStateMachine {
     /** Ratis never loads a snapshot that takes the place of one that is being loaded, and nothing is applied any more. */
     private void awaitLoaded() {
         try {
-            if (!replacing.tryAcquire(LOAD_PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!replacing.tryAcquire(LOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 log.warn("The leader's last snapshot was not loaded within {} s; taking the next",
-                        LOAD_PATIENCE.toSeconds());
+                        LOAD_TIMEOUT.toSeconds());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -198,7 +198,7 @@ final class ReplicatedState extends BaseStateMachine {
     @Override
     public void reinitialize() throws IOException {
         try {
-            SnapshotFolder.Found installed = snapshots.rescan()
+            SnapshotDirectory.Found installed = snapshots.rescan()
                     .orElseThrow(() -> new IOException("a snapshot was installed and is not there"));
             DurableFiles.force(groupDir());
             restore(installed);
@@ -208,7 +208,7 @@ final class ReplicatedState extends BaseStateMachine {
             log.info("Went on from the leader's snapshot at {}", installed.position());
             loaded();
         } catch (IOException e) {
-            fate.die(DeathReason.Kind.CLOSED, "the leader's snapshot can't be loaded: " + e.getMessage());
+            fate.die(FatalReason.Kind.CLOSED, "the leader's snapshot can't be loaded: " + e.getMessage());
             throw e;
         }
     }
@@ -226,17 +226,17 @@ final class ReplicatedState extends BaseStateMachine {
         return getServer().join().getDivision(getGroupId());
     }
 
-    private void restore(SnapshotFolder.Found snapshot) throws IOException {
+    private void restore(SnapshotDirectory.Found snapshot) throws IOException {
         try {
             ClusterState state = snapshots.read(snapshot);
             setLastAppliedTermIndex(snapshot.position());
             feed.restored(state, snapshot.position().getIndex());
             writer.restored();
         } catch (UnsupportedEntryException e) {
-            fate.die(DeathReason.Kind.UNSUPPORTED, snapshot.file() + ": " + e.getMessage());
+            fate.die(FatalReason.Kind.UNSUPPORTED, snapshot.file() + ": " + e.getMessage());
             throw new IOException(e.getMessage(), e);
         } catch (KeyMissingException e) {
-            fate.die(DeathReason.Kind.UNREADABLE, snapshot.file() + ": " + e.getMessage() + ": " + WAY_OUT);
+            fate.die(FatalReason.Kind.UNREADABLE, snapshot.file() + ": " + e.getMessage() + ": " + WAY_OUT);
             throw e;
         }
     }
@@ -258,7 +258,7 @@ final class ReplicatedState extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext context) {
         LogEntryProto entry = context.getLogEntry();
         Optional<Proposal> own = Optional.ofNullable((Proposal) context.getStateMachineContext());
-        Applied applied = apply(entry, own);
+        ApplyResult applied = apply(entry, own);
         updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
         observer.applied(TermIndex.valueOf(entry));
         feed.applied(applied.state(), applied.delta(), entry.getIndex(), own.isPresent());
@@ -267,7 +267,7 @@ final class ReplicatedState extends BaseStateMachine {
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
-    private Applied apply(LogEntryProto entry, Optional<Proposal> own) {
+    private ApplyResult apply(LogEntryProto entry, Optional<Proposal> own) {
         ClusterState before = feed.current();
         Batch batch;
         try {
@@ -276,16 +276,16 @@ final class ReplicatedState extends BaseStateMachine {
                     : codec.decode(entry.getStateMachineLogEntry().getLogData());
         } catch (UnsupportedEntryException e) {
             throw stop(entry, e);
-        } catch (KeyMissingException | AlteredException e) {
+        } catch (KeyMissingException | IntegrityException e) {
             // Other members may well read it, so it must not be passed over.
-            fate.die(DeathReason.Kind.UNREADABLE,
+            fate.die(FatalReason.Kind.UNREADABLE,
                     "log entry " + entry.getIndex() + ": " + e.getMessage() + ": " + WAY_OUT);
             throw new UncheckedIOException(e);
         } catch (InvalidProtocolBufferException e) {
             log.error("Entry {} is no batch and is passed over: {}", entry.getIndex(), e.getMessage());
-            return new Applied(before, StateDelta.NONE, List.of());
+            return new ApplyResult(before, StateDelta.NONE, List.of());
         }
-        Applied applied;
+        ApplyResult applied;
         try {
             applied = rules.apply(before, batch, entry.getTerm());
         } catch (UnsupportedEntryException e) {
@@ -294,10 +294,10 @@ final class ReplicatedState extends BaseStateMachine {
             // The same on every member: the batch is rejected, and the cluster goes on to live.
             log.error("Entry {} can't be applied and is rejected", entry.getIndex(), e);
             TransactionResult rejected = new TransactionResult.Rejected("it can't be applied: " + e);
-            return new Applied(before, StateDelta.NONE, Collections.nCopies(batch.getTransactionsCount(), rejected));
+            return new ApplyResult(before, StateDelta.NONE, Collections.nCopies(batch.getTransactionsCount(), rejected));
         } catch (Error e) {
             // Memory is this member's own trouble: to go on would make it differ from the others.
-            fate.die(DeathReason.Kind.APPLY_FAILED, "entry " + entry.getIndex() + " could not be applied: " + e);
+            fate.die(FatalReason.Kind.APPLY_FAILED, "entry " + entry.getIndex() + " could not be applied: " + e);
             throw e;
         }
         adoptKeys(entry, batch, applied);
@@ -305,14 +305,14 @@ final class ReplicatedState extends BaseStateMachine {
     }
 
     /** What comes next in the log may be encrypted with them. */
-    private void adoptKeys(LogEntryProto entry, Batch batch, Applied applied) {
-        List<DataKey> begun = BegunKeys.of(batch, applied.results());
+    private void adoptKeys(LogEntryProto entry, Batch batch, ApplyResult applied) {
+        List<DataKey> begun = IntroducedKeys.of(batch, applied.results());
         if (!begun.isEmpty()) {
             try {
                 keys.add(begun, lockOf(applied.state()));
                 writer.want();
             } catch (IOException e) {
-                fate.die(DeathReason.Kind.LOG_FAILED,
+                fate.die(FatalReason.Kind.LOG_FAILED,
                         "the data key of log entry " + entry.getIndex() + " can't be kept: " + e.getMessage());
                 throw new UncheckedIOException(e);
             }
@@ -325,7 +325,7 @@ final class ReplicatedState extends BaseStateMachine {
 
     /** Closes the server: this member must neither skip the entry nor vote for what it does not understand. */
     private UnsupportedEntryException stop(LogEntryProto entry, UnsupportedEntryException cause) {
-        fate.die(DeathReason.Kind.UNSUPPORTED, "log entry " + entry.getIndex() + ": " + cause.getMessage());
+        fate.die(FatalReason.Kind.UNSUPPORTED, "log entry " + entry.getIndex() + ": " + cause.getMessage());
         return cause;
     }
 
@@ -362,7 +362,7 @@ final class ReplicatedState extends BaseStateMachine {
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
         // A task of Ratis that says so may only repeat that an earlier one failed.
-        fate.die(DeathReason.Kind.LOG_FAILED, "the log can't be written: " + Throwables.getRootCause(cause));
+        fate.die(FatalReason.Kind.LOG_FAILED, "the log can't be written: " + Throwables.getRootCause(cause));
         observer.leadershipLost();
     }
 

@@ -5,7 +5,7 @@ import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.RatisProperties;
-import dev.mure.manager.replication.raft.disk.SnapshotFolder;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.state.store.ClusterState;
@@ -32,7 +32,7 @@ public final class RestoredMember {
     private RestoredMember() {}
 
     /**
-     * Writes the folder; {@link RaftStart#restart} opens it. The identity comes last, so that a folder that is only half written is
+     * Writes the folder; {@link RaftBootstrap#restart} opens it. The identity comes last, so that a folder that is only half written is
      * not taken for a member.
      *
      * @param settings of the member; the folder must not belong to a cluster
@@ -68,7 +68,7 @@ public final class RestoredMember {
             ClusterState state) throws IOException {
         Path current = storage.getStorageDir().getCurrentDir().toPath();
         Files.createDirectories(storage.getStorageDir().getStateMachineDir().toPath());
-        SnapshotFolder snapshots = new SnapshotFolder(settings.snapshots().retained(), keys);
+        SnapshotDirectory snapshots = new SnapshotDirectory(settings.snapshots().retained(), keys);
         snapshots.init(storage);
         boolean _ = snapshots.write(state, FIRST);
         storage.getMetadataFile()

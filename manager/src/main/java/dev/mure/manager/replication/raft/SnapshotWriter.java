@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.disk.SnapshotFolder;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 
 import dev.mure.manager.state.store.ClusterState;
@@ -24,7 +24,7 @@ final class SnapshotWriter implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SnapshotWriter.class);
     private static final Duration ADOPTION_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(10);
-    private static final Duration END_PATIENCE = Duration.ofSeconds(10);
+    private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
     /** A member under load is always behind by what is on its way, and by entries of Ratis itself. */
     private static final int USUAL_LAG = 16;
     /** After a start that had much of the log to apply: elections and the first decisions need the processor more. */
@@ -38,7 +38,7 @@ final class SnapshotWriter implements AutoCloseable {
     }
 
     private final SnapshotPolicy policy;
-    private final SnapshotFolder folder;
+    private final SnapshotDirectory directory;
     private final Adoption adoption;
     private final LongSupplier commitIndex;
     private final LongSupplier nanoTime;
@@ -58,10 +58,10 @@ final class SnapshotWriter implements AutoCloseable {
      *
      * @param commitIndex log index up to which entries may be applied
      */
-    SnapshotWriter(SnapshotPolicy policy, SnapshotFolder folder, Adoption adoption, LongSupplier commitIndex,
+    SnapshotWriter(SnapshotPolicy policy, SnapshotDirectory directory, Adoption adoption, LongSupplier commitIndex,
             LongSupplier nanoTime) {
         this.policy = policy;
-        this.folder = folder;
+        this.directory = directory;
         this.adoption = adoption;
         this.commitIndex = commitIndex;
         this.nanoTime = nanoTime;
@@ -96,7 +96,7 @@ final class SnapshotWriter implements AutoCloseable {
 
     /** The state came from a snapshot. Applying thread only. */
     void restored() {
-        newestBytes = folder.newestBytes();
+        newestBytes = directory.newestBytes();
         begunAnew();
     }
 
@@ -136,9 +136,9 @@ final class SnapshotWriter implements AutoCloseable {
 
     private void write(Capture capture) throws IOException, InterruptedException, ExecutionException, TimeoutException {
         long begun = nanoTime.getAsLong();
-        if (folder.write(capture.state, capture.position)) {
+        if (directory.write(capture.state, capture.position)) {
             adoption.adopt(ADOPTION_TIMEOUT);
-            newestBytes = folder.newestBytes();
+            newestBytes = directory.newestBytes();
             log.info("Wrote a snapshot of {} records at {} in {} ms", capture.state.recordCount(), capture.position,
                     TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - begun));
         }
@@ -150,7 +150,7 @@ final class SnapshotWriter implements AutoCloseable {
         thread.interrupt();
         try {
             if (thread.getState() != Thread.State.NEW) {
-                thread.join(END_PATIENCE);
+                thread.join(END_TIMEOUT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.voters.Answers;
+import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.RemovalRule;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.voters.Voters;
@@ -26,9 +26,9 @@ final class VoterChanges {
 
     private static final Duration RETRY = Duration.ofMillis(50);
 
-    private final LocalServer server;
+    private final LocalRaftServer server;
 
-    VoterChanges(LocalServer server) {
+    VoterChanges(LocalRaftServer server) {
         this.server = server;
     }
 
@@ -85,7 +85,7 @@ final class VoterChanges {
      */
     Optional<String> removalObstacle(String peerId, Duration answering) throws InterruptedException {
         while (server.role() == MemberRole.LEADER) {
-            Answers answers = server.answers();
+            PeerResponses answers = server.answers();
             Optional<String> obstacle =
                     RemovalRule.obstacle(server.voters(), peerId, peer -> answers.from(peer, answering));
             if (obstacle.isEmpty() || answers.awaited(answering)) {

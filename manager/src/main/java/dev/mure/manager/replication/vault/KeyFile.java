@@ -2,7 +2,7 @@ package dev.mure.manager.replication.vault;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.DurableFile;
 import dev.mure.v1.DataKeyRing;
 import java.io.IOException;
@@ -39,7 +39,7 @@ public final class KeyFile {
      *
      * @param random where keys come from; a secure one
      */
-    public KeyFile(DataFolder node, RandomGenerator random) {
+    public KeyFile(DataDirectory node, RandomGenerator random) {
         file = node.resolve("data-keys");
         besideIt = node.resolve("data-keys.kek");
         this.random = random;
@@ -103,7 +103,7 @@ public final class KeyFile {
     private DataKeys openedWithWhatIsBeside(Content content) throws IOException {
         try {
             return opened(content, Optional.empty(), readBesideIt());
-        } catch (AlteredException e) {
+        } catch (IntegrityException e) {
             throw damaged(besideIt.getFileName() + " does not open it");
         }
     }
@@ -111,7 +111,7 @@ public final class KeyFile {
     private DataKeys unlocked(Content content, UnlockKey key) throws IOException, WrongUnlockKeyException {
         try {
             return opened(content, Optional.of(key), key.secret());
-        } catch (AlteredException e) {
+        } catch (IntegrityException e) {
             throw new WrongUnlockKeyException();
         }
     }
@@ -121,10 +121,10 @@ public final class KeyFile {
     }
 
     /** The keys go with the log that they are for. */
-    public void moveTo(Path folder) throws IOException {
+    public void moveTo(Path directory) throws IOException {
         for (Path part : new Path[]{file, besideIt}) {
             if (Files.exists(part)) {
-                Files.move(part, folder.resolve(part.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+                Files.move(part, directory.resolve(part.getFileName()), StandardCopyOption.ATOMIC_MOVE);
             }
         }
     }
@@ -149,11 +149,11 @@ public final class KeyFile {
                 keys=%s
                 """.formatted(ring.clusterId(), locked, lock.since(), base64(salt), base64(nonce), base64(sealed)));
         if (locked && Files.deleteIfExists(besideIt)) {
-            DurableFile.syncFolder(DurableFile.folderOf(file));
+            DurableFile.syncDirectory(DurableFile.directoryOf(file));
         }
     }
 
-    private KeyRing decrypted(Content content, SecretKey key) throws AlteredException, IOException {
+    private KeyRing decrypted(Content content, SecretKey key) throws IntegrityException, IOException {
         byte[] ring = MessageKey.derive(key, content.salt.toByteArray(), PURPOSE)
                 .open(content.nonce.toByteArray(), associated(content.clusterId, content.locked),
                         content.keys.toByteArray(), file.toString());
@@ -170,13 +170,13 @@ public final class KeyFile {
 
     private SecretKey readBesideIt() throws IOException {
         if (!Files.exists(besideIt)) {
-            throw new IOException(besideIt + " is missing: bring it back, or empty " + DurableFile.folderOf(file)
+            throw new IOException(besideIt + " is missing: bring it back, or empty " + DurableFile.directoryOf(file)
                     + " and join as a new manager");
         }
         try {
             return new SecretKeySpec(Base64.getDecoder().decode(Files.readString(besideIt).strip()), "HKDF");
         } catch (IllegalArgumentException e) {
-            throw new IOException(besideIt + " is damaged: bring it back, or empty " + DurableFile.folderOf(file)
+            throw new IOException(besideIt + " is damaged: bring it back, or empty " + DurableFile.directoryOf(file)
                     + " and join as a new manager", e);
         }
     }
@@ -209,7 +209,7 @@ public final class KeyFile {
 
     private IOException damaged(String why) {
         return new IOException(file + " is damaged (" + why + "): bring it back, or empty "
-                + DurableFile.folderOf(file) + " and join as a new manager");
+                + DurableFile.directoryOf(file) + " and join as a new manager");
     }
 
     private byte[] bytes(int length) {

@@ -81,9 +81,9 @@ public final class LogCipher {
      *
      * @param what is read, for messages
      * @throws KeyMissingException if it is encrypted with a key that is not there
-     * @throws AlteredException if it is not what was put in
+     * @throws IntegrityException if it is not what was put in
      */
-    public ByteString open(Envelope envelope, String what) throws KeyMissingException, AlteredException {
+    public ByteString open(Envelope envelope, String what) throws KeyMissingException, IntegrityException {
         if (envelope.getKeyId() == 0) {
             return envelope.getPayload();
         }

@@ -71,15 +71,15 @@ final class MessageKey {
      * Decrypts.
      *
      * @param what is read, for the message
-     * @throws AlteredException if it is not what was sealed with this key, nonce and associated data
+     * @throws IntegrityException if it is not what was sealed with this key, nonce and associated data
      */
-    byte[] open(byte[] nonce, byte[] associated, byte[] sealed, String what) throws AlteredException {
+    byte[] open(byte[] nonce, byte[] associated, byte[] sealed, String what) throws IntegrityException {
         try {
             cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, Arrays.copyOf(nonce, NONCE_BYTES)));
             cipher.updateAAD(associated);
             return cipher.doFinal(sealed);
         } catch (AEADBadTagException e) {
-            throw new AlteredException(what + " is damaged or was altered: its authentication tag is wrong");
+            throw new IntegrityException(what + " is damaged or was altered: its authentication tag is wrong");
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("nothing can be decrypted", e);
         }

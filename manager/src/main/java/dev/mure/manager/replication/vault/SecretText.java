@@ -1,14 +1,14 @@
 package dev.mure.manager.replication.vault;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.mure.trust.Secrecy;
+import dev.mure.trust.SecretCipher;
 import dev.mure.v1.Envelope;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /** Text in files of a manager, encrypted with the data keys; in clear if there are none. */
-public final class SecretText implements Secrecy {
+public final class SecretText implements SecretCipher {
 
     private static final String PURPOSE = "mure file";
     private static final int FORMAT = 1;
@@ -36,7 +36,7 @@ public final class SecretText implements Secrecy {
             Envelope sealed = Envelope.parseFrom(Base64.getDecoder().decode(kept.strip()));
             return cipher.open(sealed, "the file").toString(StandardCharsets.UTF_8);
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
-            throw new AlteredException("the file is no encrypted text");
+            throw new IntegrityException("the file is no encrypted text");
         }
     }
 }

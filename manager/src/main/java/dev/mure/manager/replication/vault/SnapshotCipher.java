@@ -64,9 +64,9 @@ public final class SnapshotCipher {
     /**
      * The keys in a header that this manager lacks and can unwrap.
      *
-     * @throws AlteredException if one of them is not what was wrapped
+     * @throws IntegrityException if one of them is not what was wrapped
      */
-    public static List<DataKey> handedOn(SnapshotHeader header, KeyRing ring) throws AlteredException {
+    public static List<DataKey> handedOn(SnapshotHeader header, KeyRing ring) throws IntegrityException {
         List<DataKey> found = new ArrayList<>();
         KeyRing known = ring;
         for (WrappedDataKey wrapped : header.getWrappedKeysList()) {
@@ -103,9 +103,9 @@ public final class SnapshotCipher {
     /**
      * Decrypts the next record.
      *
-     * @throws AlteredException if it is not what was encrypted as the next one of this file
+     * @throws IntegrityException if it is not what was encrypted as the next one of this file
      */
-    public ByteString open(ByteString sealed) throws AlteredException {
+    public ByteString open(ByteString sealed) throws IntegrityException {
         long number = records;
         return UnsafeByteOperations.unsafeWrap(
                 key.open(nonce(), associated, sealed.toByteArray(), "record " + number + " of the snapshot"));

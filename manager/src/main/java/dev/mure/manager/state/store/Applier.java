@@ -45,7 +45,7 @@ public final class Applier {
      * @param entryTerm the term that the log gave the entry; a batch proposed in another term is rejected whole
      * @throws UnsupportedEntryException if the batch holds something that this build does not know; nothing was applied
      */
-    public static Applied apply(ClusterState state, Batch batch, long entryTerm) {
+    public static ApplyResult apply(ClusterState state, Batch batch, long entryTerm) {
         requireKnown(batch);
         StateDraft draft = new StateDraft(state);
         List<TransactionResult> results = new ArrayList<>(batch.getTransactionsCount());
@@ -55,14 +55,14 @@ public final class Applier {
                     : new TransactionResult.Rejected(
                             "proposed in term " + batch.getTerm() + ", logged in term " + entryTerm));
         }
-        return new Applied(draft.build(), draft.delta(), results);
+        return new ApplyResult(draft.build(), draft.delta(), results);
     }
 
     /**
      * Applies one transaction that is not in the log yet, as the leader does to work ahead of it. The same transactions in the same
      * order give the same state as {@link #apply}.
      */
-    public static Applied applyAhead(ClusterState state, Transaction transaction) {
+    public static ApplyResult applyAhead(ClusterState state, Transaction transaction) {
         return apply(state, Batch.newBuilder().addTransactions(transaction).build(), 0);
     }
 

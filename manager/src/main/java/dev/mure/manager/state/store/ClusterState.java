@@ -253,7 +253,7 @@ public final class ClusterState {
     }
 
     /** What a task asks of its node; nothing if its revision is not known. */
-    public Demand demandOf(Task task) {
+    public ResourceDemand demandOf(Task task) {
         return revisions.demand(task.getServiceId(), task.getRevision());
     }
 

@@ -18,11 +18,11 @@ public final class NodeLoad {
     private final long nanoCpus;
     private final long memoryBytes;
     private final TreePMap<HostPort, Integer> holders;
-    private final TreePMap<Countable, Long> counted;
+    private final TreePMap<CountedResource, Long> counted;
     private final TreePSet<SharedSlot> sharedSlots;
 
     private NodeLoad(int live, long nanoCpus, long memoryBytes, TreePMap<HostPort, Integer> holders,
-            TreePMap<Countable, Long> counted, TreePSet<SharedSlot> sharedSlots) {
+            TreePMap<CountedResource, Long> counted, TreePSet<SharedSlot> sharedSlots) {
         this.live = live;
         this.nanoCpus = nanoCpus;
         this.memoryBytes = memoryBytes;
@@ -57,7 +57,7 @@ public final class NodeLoad {
     }
 
     /** How many of it tasks have, or wait for each other to have. */
-    public long counted(Countable what) {
+    public long counted(CountedResource what) {
         return counted.getOrDefault(what, 0L);
     }
 
@@ -70,11 +70,11 @@ public final class NodeLoad {
         return new NodeLoad(live + more, nanoCpus, memoryBytes, holders, counted, sharedSlots);
     }
 
-    NodeLoad plus(Demand demand) {
+    NodeLoad plus(ResourceDemand demand) {
         return with(demand, 1);
     }
 
-    NodeLoad minus(Demand demand) {
+    NodeLoad minus(ResourceDemand demand) {
         return with(demand, -1);
     }
 
@@ -91,14 +91,14 @@ public final class NodeLoad {
                 && sharedSlots.isEmpty();
     }
 
-    private NodeLoad with(Demand demand, int times) {
+    private NodeLoad with(ResourceDemand demand, int times) {
         TreePMap<HostPort, Integer> next = holders;
         for (HostPort port : demand.ports()) {
             int count = Objects.requireNonNullElse(next.get(port), 0) + times;
             next = count == 0 ? next.minus(port) : next.plus(port, count);
         }
-        TreePMap<Countable, Long> more = counted;
-        for (Map.Entry<Countable, Long> wanted : demand.counted().entrySet()) {
+        TreePMap<CountedResource, Long> more = counted;
+        for (Map.Entry<CountedResource, Long> wanted : demand.counted().entrySet()) {
             long count = counted(wanted.getKey()) + times * wanted.getValue();
             more = count == 0 ? more.minus(wanted.getKey()) : more.plus(wanted.getKey(), count);
         }

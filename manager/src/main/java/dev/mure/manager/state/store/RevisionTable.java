@@ -28,9 +28,9 @@ record RevisionTable(TreePMap<String, TreePMap<Long, Revision>> byService) {
     }
 
     /** What a task of that revision asks of its node; nothing if the revision is not known. */
-    Demand demand(String serviceId, long number) {
+    ResourceDemand demand(String serviceId, long number) {
         return find(serviceId, number).map(Revision::getTask)
-                .map(task -> Demand.of(serviceId, task)).orElse(Demand.NONE);
+                .map(task -> ResourceDemand.of(serviceId, task)).orElse(ResourceDemand.NONE);
     }
 
     /** With a new one, or the next version of one that is there. */

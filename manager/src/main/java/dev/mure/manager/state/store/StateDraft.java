@@ -167,8 +167,8 @@ final class StateDraft {
 
     /** A revision asks for the same all its life, so the tasks weigh the same; but the loads hold whatever is applied. */
     private void replaceRevisions(RevisionTable next, String serviceId, long changed) {
-        Demand before = revisions.demand(serviceId, changed);
-        Demand after = next.demand(serviceId, changed);
+        ResourceDemand before = revisions.demand(serviceId, changed);
+        ResourceDemand after = next.demand(serviceId, changed);
         revisions = next;
         if (!before.equals(after)) {
             tasks = tasks.exchangeDemand(serviceId, changed, before, after);
@@ -208,7 +208,7 @@ final class StateDraft {
         delta.forgotten(task.getId(), task.getNodeId(), task.getServiceId());
     }
 
-    private Demand demandOf(Task task) {
+    private ResourceDemand demandOf(Task task) {
         return revisions.demand(task.getServiceId(), task.getRevision());
     }
 

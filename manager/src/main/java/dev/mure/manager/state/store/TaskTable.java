@@ -1,6 +1,6 @@
 package dev.mure.manager.state.store;
 
-import static dev.mure.manager.state.store.Index.toIndex;
+import static dev.mure.manager.state.store.MultimapIndex.toIndex;
 
 import dev.mure.v1.Task;
 import java.util.ArrayList;
@@ -24,14 +24,14 @@ import org.pcollections.TreePSet;
  * @param withoutNode ids of those that have no node and are still wanted
  * @param leaving ids of those that left the routes and have not ended
  */
-record TaskTable(TreePMap<String, Task> byId, Index<SlotKey> byService, Index<String> byNode,
-        TreePSet<String> withoutNode, TreePSet<String> leaving, Loads loads) {
+record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byService, MultimapIndex<String> byNode,
+        TreePSet<String> withoutNode, TreePSet<String> leaving, NodeLoads loads) {
 
-    static final TaskTable EMPTY = new TaskTable(TreePMap.empty(), Index.empty(), Index.empty(), TreePSet.empty(),
-            TreePSet.empty(), Loads.EMPTY);
+    static final TaskTable EMPTY = new TaskTable(TreePMap.empty(), MultimapIndex.empty(), MultimapIndex.empty(), TreePSet.empty(),
+            TreePSet.empty(), NodeLoads.EMPTY);
 
     /** With all tasks at once, in a fraction of the time that one after the other take. */
-    static TaskTable of(Collection<Task> tasks, Function<Task, Demand> demands) {
+    static TaskTable of(Collection<Task> tasks, Function<Task, ResourceDemand> demands) {
         NavigableMap<String, Task> byId = new TreeMap<>();
         tasks.forEach(task -> byId.put(task.getId(), task));
         NavigableSet<String> withoutNode = new TreeSet<>();
@@ -39,11 +39,11 @@ record TaskTable(TreePMap<String, Task> byId, Index<SlotKey> byService, Index<St
         NavigableSet<String> leaving = new TreeSet<>();
         tasks.stream().filter(TaskStates::leaving).map(Task::getId).forEach(leaving::add);
         TaskTable table = new TaskTable(TreePMap.fromSortedMap(byId),
-                tasks.stream().collect(toIndex(Task::getServiceId, SlotKey::of)),
+                tasks.stream().collect(toIndex(Task::getServiceId, TaskOrderKey::of)),
                 tasks.stream()
                         .filter(task -> !task.getNodeId().isEmpty())
                         .collect(toIndex(Task::getNodeId, Task::getId)),
-                TreePSet.fromSortedSet(withoutNode), TreePSet.fromSortedSet(leaving), Loads.EMPTY);
+                TreePSet.fromSortedSet(withoutNode), TreePSet.fromSortedSet(leaving), NodeLoads.EMPTY);
         for (Task task : tasks) {
             table = table.loaded(task, demands);
         }
@@ -86,17 +86,17 @@ record TaskTable(TreePMap<String, Task> byId, Index<SlotKey> byService, Index<St
     }
 
     /** With one that is not there yet. */
-    TaskTable plus(Task task, Function<Task, Demand> demands) {
-        return with(byId.plus(task.getId(), task), byService.plus(task.getServiceId(), SlotKey.of(task)))
+    TaskTable plus(Task task, Function<Task, ResourceDemand> demands) {
+        return with(byId.plus(task.getId(), task), byService.plus(task.getServiceId(), TaskOrderKey.of(task)))
                 .placed(task)
                 .loaded(task, demands);
     }
 
     /** With the next version of one that is there: same id, service, slot and creation. */
-    TaskTable exchange(Task before, Task after, Function<Task, Demand> demands) {
+    TaskTable exchange(Task before, Task after, Function<Task, ResourceDemand> demands) {
         TaskTable next = with(byId.plus(after.getId(), after), byService
-                .minus(before.getServiceId(), SlotKey.of(before))
-                .plus(after.getServiceId(), SlotKey.of(after)));
+                .minus(before.getServiceId(), TaskOrderKey.of(before))
+                .plus(after.getServiceId(), TaskOrderKey.of(after)));
         if (!inSamePlace(before, after)) {
             next = next.displaced(before).placed(after);
         }
@@ -104,28 +104,28 @@ record TaskTable(TreePMap<String, Task> byId, Index<SlotKey> byService, Index<St
             next = next.withLeaving(
                     TaskStates.leaving(after) ? leaving.plus(after.getId()) : leaving.minus(after.getId()));
         }
-        return Loads.weighSame(before, after) ? next : next.unloaded(before, demands).loaded(after, demands);
+        return NodeLoads.weighSame(before, after) ? next : next.unloaded(before, demands).loaded(after, demands);
     }
 
-    TaskTable minus(Task task, Function<Task, Demand> demands) {
-        return with(byId.minus(task.getId()), byService.minus(task.getServiceId(), SlotKey.of(task)))
+    TaskTable minus(Task task, Function<Task, ResourceDemand> demands) {
+        return with(byId.minus(task.getId()), byService.minus(task.getServiceId(), TaskOrderKey.of(task)))
                 .displaced(task)
                 .withLeaving(leaving.minus(task.getId()))
                 .unloaded(task, demands);
     }
 
     /** With tasks of a revision that ask for something else than before. */
-    TaskTable exchangeDemand(String serviceId, long revision, Demand before, Demand after) {
-        Loads next = loads;
-        for (SlotKey key : byService.get(serviceId)) {
-            if (key.task().getRevision() == revision && Loads.weighs(key.task())) {
+    TaskTable exchangeDemand(String serviceId, long revision, ResourceDemand before, ResourceDemand after) {
+        NodeLoads next = loads;
+        for (TaskOrderKey key : byService.get(serviceId)) {
+            if (key.task().getRevision() == revision && NodeLoads.weighs(key.task())) {
                 next = next.exchange(key.task(), before, after);
             }
         }
         return with(next);
     }
 
-    private TaskTable with(TreePMap<String, Task> nextById, Index<SlotKey> nextByService) {
+    private TaskTable with(TreePMap<String, Task> nextById, MultimapIndex<TaskOrderKey> nextByService) {
         return new TaskTable(nextById, nextByService, byNode, withoutNode, leaving, loads);
     }
 
@@ -133,7 +133,7 @@ record TaskTable(TreePMap<String, Task> byId, Index<SlotKey> byService, Index<St
         return new TaskTable(byId, byService, byNode, withoutNode, next, loads);
     }
 
-    private TaskTable with(Loads next) {
+    private TaskTable with(NodeLoads next) {
         return new TaskTable(byId, byService, byNode, withoutNode, leaving, next);
     }
 
@@ -163,37 +163,37 @@ record TaskTable(TreePMap<String, Task> byId, Index<SlotKey> byService, Index<St
                         loads);
     }
 
-    private TaskTable loaded(Task task, Function<Task, Demand> demands) {
-        return Loads.weighs(task) ? with(loads.plus(task, demands.apply(task), siblings(task))) : this;
+    private TaskTable loaded(Task task, Function<Task, ResourceDemand> demands) {
+        return NodeLoads.weighs(task) ? with(loads.plus(task, demands.apply(task), siblings(task))) : this;
     }
 
-    private TaskTable unloaded(Task task, Function<Task, Demand> demands) {
-        return Loads.weighs(task) ? with(loads.minus(task, demands.apply(task), siblings(task))) : this;
+    private TaskTable unloaded(Task task, Function<Task, ResourceDemand> demands) {
+        return NodeLoads.weighs(task) ? with(loads.minus(task, demands.apply(task), siblings(task))) : this;
     }
 
     /** How many other tasks of its slot weigh on its node. */
     private int siblings(Task task) {
         int count = 0;
-        for (SlotKey key : slot(task.getServiceId(), task.getSlot())) {
+        for (TaskOrderKey key : slot(task.getServiceId(), task.getSlot())) {
             Task other = key.task();
             if (!other.getId().equals(task.getId()) && other.getNodeId().equals(task.getNodeId())
-                    && Loads.weighs(other)) {
+                    && NodeLoads.weighs(other)) {
                 count++;
             }
         }
         return count;
     }
 
-    private SortedSet<SlotKey> slot(String serviceId, int slot) {
-        return byService.get(serviceId).subSet(SlotKey.before(slot), SlotKey.after(slot));
+    private SortedSet<TaskOrderKey> slot(String serviceId, int slot) {
+        return byService.get(serviceId).subSet(TaskOrderKey.before(slot), TaskOrderKey.after(slot));
     }
 
-    private static List<Task> tasksAt(SortedSet<SlotKey> keys) {
+    private static List<Task> tasksAt(SortedSet<TaskOrderKey> keys) {
         if (keys.isEmpty()) {
             return List.of();
         }
         List<Task> tasks = new ArrayList<>();
-        for (SlotKey key : keys) {
+        for (TaskOrderKey key : keys) {
             tasks.add(key.task());
         }
         return List.copyOf(tasks);

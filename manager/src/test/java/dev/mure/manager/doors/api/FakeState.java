@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.api;
 
 import com.google.protobuf.Timestamp;
-import dev.mure.manager.state.events.EventfulTransaction;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.events.TransactionWithEvents;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.Mutation;
@@ -39,7 +39,7 @@ public final class FakeState implements AppliedState {
                 .setWallTime(Timestamp.newBuilder().setSeconds(1_700_000_000L + nowMillis / 1000))
                 .addAllMutations(mutations);
         request.ifPresent(transaction::setRequest);
-        Applied applied = EventfulTransaction.of(state, transaction.build(), author).applied();
+        ApplyResult applied = TransactionWithEvents.of(state, transaction.build(), author).applied();
         set(applied.state(), applied.delta());
         return state;
     }

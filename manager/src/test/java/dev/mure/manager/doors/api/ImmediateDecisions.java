@@ -1,11 +1,11 @@
 package dev.mure.manager.doors.api;
 
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Mutation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,11 +50,11 @@ public final class ImmediateDecisions implements Decisions {
 
     @Override
     public synchronized <R> R commit(Decision<R> decision, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException {
         if (!leading || refusing) {
             throw new NotLeadingException("told so by the test");
         }
-        Decided<R> decided = decision.decide(state.current(), state.nowMillis());
+        DecisionResult<R> decided = decision.decide(state.current(), state.nowMillis());
         if (!decided.mutations().isEmpty()) {
             transactions.add(decided.mutations());
             state.apply(decided.mutations(), decided.request(), decided.author());

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.swarm.ClusterBackups;
@@ -32,13 +32,13 @@ import org.junit.jupiter.api.Test;
 /** Backups through a real gRPC door. */
 class ClusterBackupTest {
 
-    private FakeManager manager;
+    private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
-        manager = new FakeManager("m1", new FakeState(), Duration.ofMillis(200));
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(200));
         manager.initialise();
         channel = manager.connect();
         control = ControlGrpc.newBlockingStub(channel);
@@ -64,7 +64,7 @@ class ClusterBackupTest {
         assertThat(content).hasSizeGreaterThan(1).allMatch(part -> part.size() <= 1 << 16);
         ClusterState saved = BackupContent.read(header.getHeader(), ByteString.copyFrom(content).newInput());
         assertThat(saved.records().toList()).isEqualTo(before.records().toList());
-        assertThat(saved.cluster().orElseThrow().getTrust()).isEqualTo(FakeManager.TRUST.inState());
+        assertThat(saved.cluster().orElseThrow().getTrust()).isEqualTo(InMemoryManager.TRUST.inState());
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.StateDigest;
 import dev.mure.trust.NodeRole;
 import dev.mure.v1.CertificateRole;
@@ -33,7 +33,7 @@ class ClusterReadsTest extends KnownServices {
     @Test
     void tellsOfTheCluster() {
         GetClusterResponse answer = control.getCluster(GetClusterRequest.getDefaultInstance());
-        assertThat(answer.getCluster().getId()).isEqualTo(FakeManager.CLUSTER_ID);
+        assertThat(answer.getCluster().getId()).isEqualTo(InMemoryManager.CLUSTER_ID);
         assertThat(answer.getLeaderId()).isEqualTo("m1");
         assertThat(answer.getTerm()).isEqualTo(7);
         assertThat(answer.getStateDigest()).isEmpty();
@@ -51,7 +51,7 @@ class ClusterReadsTest extends KnownServices {
     void joinTokensComeWithTheAddressesOfManagers() {
         GetJoinTokenResponse answer = control.getJoinToken(
                 GetJoinTokenRequest.newBuilder().setRole(CertificateRole.CERTIFICATE_ROLE_MANAGER).build());
-        assertThat(answer.getToken()).isEqualTo(FakeManager.TRUST.token(NodeRole.MANAGER).text());
+        assertThat(answer.getToken()).isEqualTo(InMemoryManager.TRUST.token(NodeRole.MANAGER).text());
         assertThat(answer.getManagerAddressesList()).containsExactly(manager.address());
         assertThatThrownBy(() -> control.getJoinToken(GetJoinTokenRequest.getDefaultInstance()))
                 .hasMessage("INVALID_ARGUMENT: role: must be WORKER or MANAGER");

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.StateDelta;
@@ -58,7 +58,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** What pages and other dashboards call, through a real gRPC door, over a state that the planners have made. */
 @Timeout(120)
-class DashboardCallsTest extends OpenControl {
+class DashboardCallsTest extends ControlApiFixture {
 
     private static final String LOST = "2 of 3 managers are unreachable";
 
@@ -146,7 +146,7 @@ class DashboardCallsTest extends OpenControl {
     void theCallerIsToldWhoItIsWithoutALeaderToo() {
         loseQuorum();
         ManagedChannel reader = NettyChannelBuilder.forTarget("dns:///" + manager.address())
-                .sslContext(FakeManager.TRUST.operator("ann", dev.mure.trust.OperatorRole.READ_ONLY).grpc())
+                .sslContext(InMemoryManager.TRUST.operator("ann", dev.mure.trust.OperatorRole.READ_ONLY).grpc())
                 .overrideAuthority(NodeRole.MANAGER.unit()).build();
         try {
             assertThat(ControlGrpc.newBlockingStub(reader).getCaller(GetCallerRequest.getDefaultInstance())).isEqualTo(

@@ -6,7 +6,7 @@ import dev.mure.manager.doors.control.object.RemoveFile;
 import dev.mure.manager.doors.control.object.UpdateFile;
 import dev.mure.manager.doors.control.service.PinnedFiles;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.v1.CreateFileRequest;
@@ -36,7 +36,7 @@ public final class FileDecisions {
     }
 
     /** The spec of a service's tasks with the versions that it means. */
-    public static TaskSpec pin(ClusterState state, TaskSpec task) throws Refusal {
+    public static TaskSpec pin(ClusterState state, TaskSpec task) throws RejectedException {
         return PinnedFiles.pin(state, ServiceSpec.newBuilder().setTask(task).build()).getTask();
     }
 }

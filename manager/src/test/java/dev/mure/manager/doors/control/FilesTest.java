@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.NewFields;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.state.store.ClusterState;
@@ -54,13 +54,13 @@ class FilesTest {
     private static final FileKind SECRET = FileKind.FILE_KIND_SECRET;
     private static final FileKind CONFIG = FileKind.FILE_KIND_CONFIG;
 
-    private FakeManager manager;
+    private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
-        manager = new FakeManager("m1", new FakeState(), Duration.ofSeconds(5));
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         manager.initialise();
         channel = manager.connect();
         control = ControlGrpc.newBlockingStub(channel);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.v1.AgentAnswer;
@@ -62,17 +62,17 @@ class ImageChoiceTest {
     /** What the registry has, by image; nothing stands for an image that came from none. */
     private final Map<String, String> digests = new ConcurrentHashMap<>();
     private final List<LookUpImage> asked = new CopyOnWriteArrayList<>();
-    private FakeManager manager;
+    private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
-        manager = new FakeManager("m1", new FakeState(), Duration.ofSeconds(5));
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         manager.initialise();
-        manager.agents = (nodeId, question, patience) -> {
+        manager.agents = (nodeId, question, timeout) -> {
             assertThat(nodeId).isEqualTo("n1");
-            assertThat(patience).isLessThan(Duration.ofSeconds(10));
+            assertThat(timeout).isLessThan(Duration.ofSeconds(10));
             if (question.hasDescribeImage()) {
                 return AgentAnswer.getDefaultInstance();
             }
@@ -269,11 +269,11 @@ class ImageChoiceTest {
         node("n0", "docker", FeatureLevel.OWN);
         digests.put(IMAGE, "sha256:a");
         var answering = manager.agents;
-        manager.agents = (nodeId, question, patience) -> {
+        manager.agents = (nodeId, question, timeout) -> {
             if (nodeId.equals("n0")) {
                 throw Status.UNAVAILABLE.asException();
             }
-            return answering.ask(nodeId, question, patience);
+            return answering.ask(nodeId, question, timeout);
         };
         create(ImageChoice.IMAGE_CHOICE_LOOK_UP);
         assertThat(revision(1).getImageDigest()).isEqualTo("sha256:a");

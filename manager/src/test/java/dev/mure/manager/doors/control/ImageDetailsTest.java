@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.node.registry.ImageName;
@@ -67,13 +67,13 @@ class ImageDetailsTest {
     /** By digest, and by the id of the node that has its own copy. */
     private final Map<String, ImageDetails> images = new ConcurrentHashMap<>();
     private final AtomicInteger questions = new AtomicInteger();
-    private FakeManager manager;
+    private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
-        manager = new FakeManager("m1", new FakeState(), Duration.ofSeconds(5));
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         manager.initialise();
         manager.agents = (nodeId, question, _) -> answer(nodeId, question);
         node("n1", "x86_64");

@@ -6,12 +6,12 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.service.CreateService;
-import dev.mure.manager.doors.control.service.GivenLogin;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.RequestLogin;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.ServiceSpec;
@@ -27,7 +27,7 @@ class JobUpdatesTest {
 
     private final FakeState state = new FakeState();
 
-    private void decide(Decision<?> decision) throws Refusal {
+    private void decide(Decision<?> decision) throws RejectedException {
         state.apply(decision.decide(state.current(), state.current().clockMillis()).mutations()
                 .toArray(Mutation[]::new));
     }
@@ -36,20 +36,20 @@ class JobUpdatesTest {
         return new ServiceViews(state.current()).service(state.current().serviceByName("seed").orElseThrow());
     }
 
-    private long runAfter(Consumer<TaskSpec.Builder> change) throws Refusal {
+    private long runAfter(Consumer<TaskSpec.Builder> change) throws RejectedException {
         ServiceSpec.Builder spec = job().getSpec().toBuilder();
         change.accept(spec.getTaskBuilder());
         decide(new UpdateService(UpdateServiceRequest.newBuilder().setService("seed")
-                .setSpecVersion(job().getSpecVersion()).setSpec(spec).build(), LookedUpImage.NONE));
+                .setSpecVersion(job().getSpecVersion()).setSpec(spec).build(), ResolvedImage.NONE));
         return job().getJobRun();
     }
 
     @Test
-    void onlyAChangeOfWhatRunsBeginsAnotherRun() throws Refusal {
+    void onlyAChangeOfWhatRunsBeginsAnotherRun() throws RejectedException {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
         ServiceSpec.Builder spec = SpecSamples.redis("seed", "redis:1").toBuilder().clearUpdate().clearRollback();
         spec.getReplicatedJobBuilder().setTotalCompletions(1).setMaxConcurrent(1);
-        decide(new CreateService("id", spec.build(), new GivenLogin(Optional.empty()), LookedUpImage.NONE));
+        decide(new CreateService("id", spec.build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE));
 
         assertThat(runAfter(task -> task.getPlacementBuilder().addConstraints("node.role==worker"))).isEqualTo(1);
         assertThat(runAfter(task -> task.clearPlacement().getRestartBuilder().setDelay(Durations.fromSeconds(9))))

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Services to look up, one of them by the name that is the id of another, and ways to add nodes and tasks. */
-abstract class KnownServices extends OpenControl {
+abstract class KnownServices extends ControlApiFixture {
 
     /** What needs a leader gives up soon when there is none. */
     KnownServices() {

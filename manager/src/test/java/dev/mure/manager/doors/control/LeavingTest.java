@@ -3,7 +3,7 @@ package dev.mure.manager.doors.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.v1.AdmitManagerRequest;
 import dev.mure.v1.ControlGrpc;
@@ -43,13 +43,13 @@ import org.junit.jupiter.api.Test;
 class LeavingTest {
 
     private final FakeState state = new FakeState();
-    private FakeManager leader;
+    private InMemoryManager leader;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
-        leader = new FakeManager("m1", state, Duration.ofMillis(300));
+        leader = new InMemoryManager("m1", state, Duration.ofMillis(300));
         leader.initialise();
         leader.voters.add("m1-1");
         channel = leader.connect();
@@ -135,7 +135,7 @@ class LeavingTest {
         channel.shutdownNow();
         channel = leader.connectAs("silent");
         assertRefused(() -> PeerGrpc.newBlockingStub(channel).admitManager(AdmitManagerRequest.newBuilder()
-                .setClusterId(FakeManager.CLUSTER_ID).setNodeId("silent").setNodeName("x").setRole(role("silent"))
+                .setClusterId(InMemoryManager.CLUSTER_ID).setNodeId("silent").setNodeName("x").setRole(role("silent"))
                 .build()), Status.Code.PERMISSION_DENIED,
                 "was removed from this cluster: to come back it needs an empty data folder");
     }
@@ -152,7 +152,7 @@ class LeavingTest {
 
     @Test
     void aFollowerIsReleasedByTheLeaderAndEnds() throws IOException {
-        try (FakeManager follower = follower("m2")) {
+        try (InMemoryManager follower = follower("m2")) {
             leave(stub(follower), false);
             assertThat(follower.departure.done).containsExactly("hand over", "end");
             assertThat(leader.voters).containsExactly("m1-1");
@@ -163,7 +163,7 @@ class LeavingTest {
 
     @Test
     void theAgentOfAManagerLeavesWithIt() throws IOException {
-        try (FakeManager follower = follower("m2")) {
+        try (InMemoryManager follower = follower("m2")) {
             state.apply(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("m2").setSessionId("s")
                     .setManagerId("m1").setDescription(NodeDescription.newBuilder().setHostname("h"))).build());
             leave(stub(follower), false);
@@ -178,7 +178,7 @@ class LeavingTest {
 
     @Test
     void aManagerThatIsNeededStaysUnlessItIsForced() throws IOException {
-        try (FakeManager follower = follower("m2")) {
+        try (InMemoryManager follower = follower("m2")) {
             leader.quorum.removal = "can't remove member from the raft: this would result in a loss of quorum";
             assertRefused(() -> leave(stub(follower), false), Status.Code.FAILED_PRECONDITION, leader.quorum.removal);
             assertThat(follower.departure.done).doesNotContain("end");
@@ -189,7 +189,7 @@ class LeavingTest {
 
     @Test
     void whileTheQuorumIsLostAManagerLeavesOnlyByForce() throws IOException {
-        try (FakeManager follower = follower("m2")) {
+        try (InMemoryManager follower = follower("m2")) {
             follower.leadership.leader = Optional.empty();
             follower.quorum.lost = Optional.of("2 of 3 managers are unreachable: m1 (h:1) since 12:01:05");
             assertRefused(() -> leave(stub(follower), false), Status.Code.FAILED_PRECONDITION,
@@ -201,7 +201,7 @@ class LeavingTest {
 
     @Test
     void leadershipThatComesBackIsHandedOverAgain() throws IOException {
-        try (FakeManager follower = follower("m2")) {
+        try (InMemoryManager follower = follower("m2")) {
             follower.leadership.leader = Optional.of("m2");
             follower.departure.handingOver = () -> {
                 if (follower.departure.done.size() == 2) {
@@ -215,7 +215,7 @@ class LeavingTest {
 
     @Test
     void aManagerThatManagesNoMoreEndsAlthoughNobodyToldIt() throws IOException {
-        try (FakeManager follower = follower("m2")) {
+        try (InMemoryManager follower = follower("m2")) {
             leader.voters.remove("m2-1");
             remove("m2", false);
             channel.shutdownNow();
@@ -225,8 +225,8 @@ class LeavingTest {
         }
     }
 
-    private FakeManager follower(String id) throws IOException {
-        FakeManager follower = new FakeManager(id, state, Duration.ofMillis(300));
+    private InMemoryManager follower(String id) throws IOException {
+        InMemoryManager follower = new InMemoryManager(id, state, Duration.ofMillis(300));
         follower.decisions.leading(false);
         follower.leadership.leader = Optional.of("m1");
         leader.listManager(follower);
@@ -234,7 +234,7 @@ class LeavingTest {
         return follower;
     }
 
-    private ControlGrpc.ControlBlockingStub stub(FakeManager manager) {
+    private ControlGrpc.ControlBlockingStub stub(InMemoryManager manager) {
         channel.shutdownNow();
         channel = manager.connect();
         return ControlGrpc.newBlockingStub(channel);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.manager.NodeMutations;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateNetworkRequest;
@@ -46,14 +46,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NetworksTest {
 
     private FakeState state;
-    private FakeManager manager;
+    private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
         state = new FakeState();
-        manager = new FakeManager("m1", state, Duration.ofSeconds(5));
+        manager = new InMemoryManager("m1", state, Duration.ofSeconds(5));
         manager.initialise();
         channel = manager.connect();
         control = ControlGrpc.newBlockingStub(channel);

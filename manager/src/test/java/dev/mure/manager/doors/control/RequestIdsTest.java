@@ -23,7 +23,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** A request that comes twice is done once, as long as its id is kept. */
-class RequestIdsTest extends OpenControl {
+class RequestIdsTest extends ControlApiFixture {
 
     @Test
     void repeatsTheAnswerOfAKnownRequestId() {

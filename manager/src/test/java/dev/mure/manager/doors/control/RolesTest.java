@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
-import dev.mure.manager.doors.enrolment.WantedMembership;
+import dev.mure.manager.doors.enrolment.DesiredMembership;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.EnrolNode;
@@ -48,13 +48,13 @@ class RolesTest {
     private static final ByteString KEY_BEFORE = ByteString.copyFromUtf8("key before");
 
     private final FakeState state = new FakeState();
-    private FakeManager leader;
+    private InMemoryManager leader;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
-        leader = new FakeManager("m1", state, Duration.ofSeconds(2));
+        leader = new InMemoryManager("m1", state, Duration.ofSeconds(2));
         leader.initialise();
         leader.voters.add("m1-1");
         channel = leader.connect();
@@ -73,7 +73,7 @@ class RolesTest {
         change("w1", CertificateRole.CERTIFICATE_ROLE_MANAGER);
         assertThat(node("w1").getEnrolment()).isEqualTo(enrolment(CertificateRole.CERTIFICATE_ROLE_MANAGER));
         assertThat(node("w1").hasManager()).as("before a manager has joined").isFalse();
-        assertThat(WantedMembership.of(state.current(), "w1").orElseThrow().getRole())
+        assertThat(DesiredMembership.of(state.current(), "w1").orElseThrow().getRole())
                 .isEqualTo(CertificateRole.CERTIFICATE_ROLE_MANAGER);
     }
 
@@ -86,7 +86,7 @@ class RolesTest {
         assertThat(node("m2").getEnrolment().getRole()).isEqualTo(CertificateRole.CERTIFICATE_ROLE_WORKER);
         assertThat(state.current().cluster().orElseThrow().getRevokedKeysList()).extracting(RevokedKey::getKeyDigest)
                 .containsExactlyInAnyOrder(KEY, KEY_BEFORE);
-        assertThat(WantedMembership.of(state.current(), "m2").orElseThrow().getRevokedKeyDigestsList())
+        assertThat(DesiredMembership.of(state.current(), "m2").orElseThrow().getRevokedKeyDigestsList())
                 .containsExactly(KEY_BEFORE, KEY);
     }
 
@@ -98,7 +98,7 @@ class RolesTest {
         enrol("m2", node("m2").getEnrolment().toBuilder().setPreviousKeyDigest(KEY)
                 .setKeyDigest(ByteString.copyFromUtf8("next key")).build());
         change("m2", CertificateRole.CERTIFICATE_ROLE_MANAGER);
-        assertThat(WantedMembership.of(state.current(), "m2").orElseThrow().getRevokedKeyDigestsList())
+        assertThat(DesiredMembership.of(state.current(), "m2").orElseThrow().getRevokedKeyDigestsList())
                 .containsExactly(KEY);
     }
 
@@ -156,7 +156,7 @@ class RolesTest {
 
     @Test
     void theLeaderHandsOverAndTheNextOneDemotesIt() throws IOException {
-        try (FakeManager next = new FakeManager("m2", state, Duration.ofMillis(300))) {
+        try (InMemoryManager next = new InMemoryManager("m2", state, Duration.ofMillis(300))) {
             next.decisions.leading(false);
             next.voters.add("m1-1");
             next.voters.add("m2-1");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.features.MethodRules;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.MethodSchema;
 import dev.mure.manager.doors.api.SpecSamples;
@@ -66,14 +66,14 @@ class RolloutWritesTest {
 
     private static final Pattern READ = Pattern.compile("Get|List|LookUp|Watch");
 
-    private FakeManager manager;
+    private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
     private String id;
 
     @BeforeEach
     void open() throws IOException {
-        manager = new FakeManager("m1", new FakeState(), java.time.Duration.ofSeconds(5));
+        manager = new InMemoryManager("m1", new FakeState(), java.time.Duration.ofSeconds(5));
         manager.initialise();
         channel = manager.connect();
         control = ControlGrpc.newBlockingStub(channel);

@@ -10,15 +10,15 @@ import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.object.CreateNetwork;
 import dev.mure.manager.doors.control.object.RemoveNetwork;
 import dev.mure.manager.doors.control.service.CreateService;
-import dev.mure.manager.doors.control.service.GivenLogin;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.RequestLogin;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.RemoveService;
 import dev.mure.manager.doors.control.service.RollbackService;
 import dev.mure.manager.doors.control.service.UpdateService;
-import dev.mure.manager.planning.AgentAbility;
+import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.DesiredState;
@@ -47,14 +47,14 @@ class ServiceNetworksTest {
     private final FakeState state = new FakeState();
 
     @BeforeEach
-    void make() throws Refusal {
+    void make() throws RejectedException {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
         for (String name : List.of("shop", "back")) {
             decide(new CreateNetwork("id-of-" + name, CreateNetworkRequest.newBuilder().setName(name).build()));
         }
     }
 
-    private <R> R decide(Decision<R> decision) throws Refusal {
+    private <R> R decide(Decision<R> decision) throws RejectedException {
         var decided = decision.decide(state.current(), state.current().clockMillis());
         state.apply(decided.mutations().toArray(Mutation[]::new));
         return decided.answer();
@@ -71,15 +71,15 @@ class ServiceNetworksTest {
         return spec.build();
     }
 
-    private List<String> create(ServiceSpec spec) throws Refusal {
-        return decide(new CreateService("id-of-" + spec.getName(), spec, new GivenLogin(Optional.empty()),
-                LookedUpImage.NONE)).getWarningsList();
+    private List<String> create(ServiceSpec spec) throws RejectedException {
+        return decide(new CreateService("id-of-" + spec.getName(), spec, new RequestLogin(Optional.empty()),
+                ResolvedImage.NONE)).getWarningsList();
     }
 
-    private void update(String name, String... networks) throws Refusal {
+    private void update(String name, String... networks) throws RejectedException {
         decide(new UpdateService(UpdateServiceRequest.newBuilder().setService(name)
                 .setSpecVersion(service(name).getSpecVersion()).setSpec(spec(name, networks)).build(),
-                LookedUpImage.NONE));
+                ResolvedImage.NONE));
     }
 
     private Service service(String name) {
@@ -91,7 +91,7 @@ class ServiceNetworksTest {
     }
 
     private void refused(Decision<?> decision, String why) {
-        assertThatExceptionOfType(Refusal.class).isThrownBy(() -> decide(decision)).withMessage(why);
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(decision)).withMessage(why);
     }
 
     @Test
@@ -101,11 +101,11 @@ class ServiceNetworksTest {
 
         assertThat(networks("batch")).map(NetworkAttachment::getTarget).containsExactly("none");
         assertThat(networks("plain")).map(NetworkAttachment::getTarget).containsExactly("bridge", "id-of-shop");
-        NewFields wanted = AgentAbility.wanted(spec("batch", "none").getTask());
+        NewFields wanted = AgentCompatibility.wanted(spec("batch", "none").getTask());
         NodeDescription.Builder agent = NodeDescription.newBuilder();
-        assertThat(AgentAbility.obstacle(agent.setFeatureLevel(9).build(), wanted)).isPresent();
-        assertThat(AgentAbility.obstacle(agent.setFeatureLevel(10).build(), wanted)).isEmpty();
-        assertThat(AgentAbility.obstacle(agent.addUnsupported("networks.target=none").build(), wanted)).isPresent();
+        assertThat(AgentCompatibility.obstacle(agent.setFeatureLevel(9).build(), wanted)).isPresent();
+        assertThat(AgentCompatibility.obstacle(agent.setFeatureLevel(10).build(), wanted)).isEmpty();
+        assertThat(AgentCompatibility.obstacle(agent.addUnsupported("networks.target=none").build(), wanted)).isPresent();
     }
 
     @Test
@@ -135,9 +135,9 @@ class ServiceNetworksTest {
     void badInputIsRefusedInOneLine(String networks, String why) throws Exception {
         create(spec("db", "shop,new"));
         create(spec("other", "back,db"));
-        refused(new CreateService("id", spec("web", networks.split(" ", -1)), new GivenLogin(Optional.empty()),
-                LookedUpImage.NONE), why);
-        refused(new CreateService("id", spec("new", "shop"), new GivenLogin(Optional.empty()), LookedUpImage.NONE),
+        refused(new CreateService("id", spec("web", networks.split(" ", -1)), new RequestLogin(Optional.empty()),
+                ResolvedImage.NONE), why);
+        refused(new CreateService("id", spec("new", "shop"), new RequestLogin(Optional.empty()), ResolvedImage.NONE),
                 "service new would be hidden in network shop, where service db has that alias: use another name");
     }
 
@@ -146,7 +146,7 @@ class ServiceNetworksTest {
         EndpointSpec dnsrr = EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.DNSRR).build();
         refused(new CreateService("id", spec("web", "shop").toBuilder().setEndpoint(dnsrr.toBuilder()
                 .addPorts(IngressPort.newBuilder().setPublishedPort(8080).setTargetPort(80))).build(),
-                new GivenLogin(Optional.empty()), LookedUpImage.NONE),
+                new RequestLogin(Optional.empty()), ResolvedImage.NONE),
                 "port 8080: ingress needs a virtual IP; use --endpoint-mode vip or mode=host");
         create(spec("web", "shop").toBuilder().setEndpoint(dnsrr).build());
         assertThat(service("web").getEndpoint()).isEqualTo(dnsrr);
@@ -163,7 +163,7 @@ class ServiceNetworksTest {
             create(spec("s" + i, "small"));
         }
         ServiceSpec next = spec("s7", "small");
-        refused(new CreateService("id", next, new GivenLogin(Optional.empty()), LookedUpImage.NONE),
+        refused(new CreateService("id", next, new RequestLogin(Optional.empty()), ResolvedImage.NONE),
                 "network small has virtual IPs for 6 services, and all are in use: use the endpoint mode dnsrr, or"
                         + " another network");
         update("s6", "small,more");
@@ -216,7 +216,7 @@ class ServiceNetworksTest {
         create(spec("cache"));
         assertThat(decide(new UpdateService(UpdateServiceRequest.newBuilder().setService("cache")
                 .setSpecVersion(service("cache").getSpecVersion()).setSpec(spec("cache", "back,db")).build(),
-                LookedUpImage.NONE)).getWarningsList()).singleElement().asString()
+                ResolvedImage.NONE)).getWarningsList()).singleElement().asString()
                 .startsWith("alias db is taken in network back by stage_db:");
     }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Which specs are refused, and how the others are completed and stored. */
-class ServiceSpecsTest extends OpenControl {
+class ServiceSpecsTest extends ControlApiFixture {
 
     static Stream<Arguments> badSpecs() {
         return Stream.of(

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.service.CreateService;
-import dev.mure.manager.doors.control.service.GivenLogin;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.RequestLogin;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
@@ -61,28 +61,28 @@ class ServiceVolumesTest {
                 .build());
     }
 
-    private <R> R decide(Decision<R> decision) throws Refusal {
+    private <R> R decide(Decision<R> decision) throws RejectedException {
         var decided = decision.decide(state.current(), state.current().clockMillis());
         state.apply(decided.mutations().toArray(Mutation[]::new));
         return decided.answer();
     }
 
     private static CreateService create(String device) {
-        return new CreateService("id", spec("redis:1", device), new GivenLogin(Optional.empty()), LookedUpImage.NONE);
+        return new CreateService("id", spec("redis:1", device), new RequestLogin(Optional.empty()), ResolvedImage.NONE);
     }
 
-    private UpdateServiceResponse update(String image, String device) throws Refusal {
+    private UpdateServiceResponse update(String image, String device) throws RejectedException {
         Service service = state.current().serviceByName("web").orElseThrow();
         return decide(new UpdateService(UpdateServiceRequest.newBuilder().setService("web")
-                .setSpecVersion(service.getSpecVersion()).setSpec(spec(image, device)).build(), LookedUpImage.NONE));
+                .setSpecVersion(service.getSpecVersion()).setSpec(spec(image, device)).build(), ResolvedImage.NONE));
     }
 
     @Test
     void optionsThatTheVolumeDoesNotHaveAreRefused() throws Exception {
         note("/a");
-        assertThatExceptionOfType(Refusal.class).isThrownBy(() -> decide(create("/b"))).withMessage(REFUSED);
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(create("/b"))).withMessage(REFUSED);
         decide(create("/a"));
-        assertThatExceptionOfType(Refusal.class).isThrownBy(() -> update("redis:1", "/b")).withMessage(REFUSED);
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> update("redis:1", "/b")).withMessage(REFUSED);
     }
 
     /** Builds that did not look let it happen. */

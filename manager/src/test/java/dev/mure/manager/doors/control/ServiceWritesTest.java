@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Creating, updating and removing services. */
-class ServiceWritesTest extends OpenControl {
+class ServiceWritesTest extends ControlApiFixture {
 
     @Test
     void refusesATakenNameWhateverItsCase() {

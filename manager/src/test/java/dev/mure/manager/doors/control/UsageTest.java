@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.doors.api.AgentQuestions;
+import dev.mure.manager.doors.api.AgentQueries;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.GetUsageRequest;
 import dev.mure.v1.GetUsageResponse;
@@ -46,7 +46,7 @@ class UsageTest extends KnownServices {
     private static final TaskState RUNNING = TaskState.TASK_STATE_RUNNING;
 
     private final Queue<String> asked = new ConcurrentLinkedQueue<>();
-    private final Map<String, AgentQuestions> odd = new ConcurrentHashMap<>();
+    private final Map<String, AgentQueries> odd = new ConcurrentHashMap<>();
 
     @BeforeEach
     void twoNodes() {
@@ -57,9 +57,9 @@ class UsageTest extends KnownServices {
         task("web2", "abc1", 2, 1, RUNNING, RUNNING, "n1");
         task("db1", "abc2", 1, 1, RUNNING, TaskState.TASK_STATE_STARTING, "n1");
         task("ended", "abc2", 2, 1, RUNNING, TaskState.TASK_STATE_FAILED, "n3");
-        manager.agents = (nodeId, question, patience) -> {
+        manager.agents = (nodeId, question, timeout) -> {
             asked.add(nodeId);
-            return odd.getOrDefault(nodeId, (_, _, _) -> measured(nodeId, "")).ask(nodeId, question, patience);
+            return odd.getOrDefault(nodeId, (_, _, _) -> measured(nodeId, "")).ask(nodeId, question, timeout);
         };
     }
 

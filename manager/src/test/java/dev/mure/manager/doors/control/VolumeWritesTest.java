@@ -8,7 +8,7 @@ import dev.mure.manager.doors.control.object.RemoveVolume;
 import dev.mure.manager.doors.control.object.VolumeViews;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ListVolumesRequest;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Mutation;
@@ -37,17 +37,17 @@ class VolumeWritesTest {
             .scale(1)
             .settleFor(6_000);
 
-    private <R> R decide(Decision<R> decision) throws Refusal {
+    private <R> R decide(Decision<R> decision) throws RejectedException {
         var decided = decision.decide(web.state(), web.now());
         web.commit(decided.mutations().stream().map(Mutation::toBuilder).toArray(Mutation.Builder[]::new));
         return decided.answer();
     }
 
     private void refused(Decision<?> decision, String why) {
-        assertThatExceptionOfType(Refusal.class).isThrownBy(() -> decide(decision)).withMessage(why);
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(decision)).withMessage(why);
     }
 
-    private VolumeNode only() throws Refusal {
+    private VolumeNode only() throws RejectedException {
         VolumeView view =
                 new VolumeViews(web.state()).list(ListVolumesRequest.getDefaultInstance()).elements().getFirst();
         assertThat(view.getNodesCount()).isEqualTo(1);

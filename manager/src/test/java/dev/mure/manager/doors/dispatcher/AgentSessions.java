@@ -1,11 +1,11 @@
 package dev.mure.manager.doors.dispatcher;
 
-import dev.mure.manager.doors.api.AgentReports;
+import dev.mure.manager.doors.api.LocalAgentReporter;
 import dev.mure.manager.doors.api.Caller;
-import dev.mure.manager.doors.api.FakeManager.FakeLeadership;
+import dev.mure.manager.doors.api.InMemoryManager.FakeLeadership;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.ImmediateDecisions;
-import dev.mure.manager.doors.api.Reports;
+import dev.mure.manager.doors.api.AgentReporter;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.api.TestCallers;
 import dev.mure.v1.AgentStreamMessage;
@@ -64,8 +64,8 @@ abstract class AgentSessions {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId(CLUSTER).setEpoch(1)).build());
         state.apply(Mutation.newBuilder().setPutNode(node("m1")).build(), manager("m1", "127.0.0.1:7370"));
         leadership.leader = Optional.of("m1");
-        Reports committing = AgentReports.to(decisions);
-        Reports reports = (request, timeout) -> {
+        AgentReporter committing = LocalAgentReporter.to(decisions);
+        AgentReporter reports = (request, timeout) -> {
             gate.await();
             reported.add(request);
             if (failures.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.manager.doors.api.AgentReports;
+import dev.mure.manager.doors.api.LocalAgentReporter;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentMessage;
@@ -263,7 +263,7 @@ class DispatcherTest extends AgentSessions {
         service("web");
         task("t1", "n1");
         Dispatcher second =
-                new Dispatcher("m2", state, leadership, AgentReports.to(decisions), () -> "other", nanos::get);
+                new Dispatcher("m2", state, leadership, LocalAgentReporter.to(decisions), () -> "other", nanos::get);
         second.startWithoutClock();
         String name = InProcessServerBuilder.generateName();
         Server secondServer = serve(name, second);

@@ -6,7 +6,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.orchestrator.Planners;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Assignment;
@@ -49,7 +49,7 @@ class OlderAgentTest {
 
     private Changes apply(List<Mutation> mutations) {
         ClusterState before = state;
-        Applied applied = Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(mutations).build());
+        ApplyResult applied = Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(mutations).build());
         state = applied.state();
         return Changes.between(before, applied.delta(), state);
     }

@@ -11,11 +11,11 @@ import dev.mure.manager.doors.api.TestCallers;
 import dev.mure.manager.doors.api.TestTrust;
 import dev.mure.manager.doors.control.trust.RotateJoinToken;
 import dev.mure.manager.replication.leader.Decisions;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
-import dev.mure.trust.Enrolment;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.NodeRole;
@@ -274,24 +274,24 @@ class EnrolmentServiceTest {
     }
 
     private Credentials join(String nodeId, JoinToken token) throws Exception {
-        return new Enrolment(new CredentialFile(DataFolder.open(dir.resolve(nodeId)))).first(token, csr -> {
+        return new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(nodeId)))).first(token, csr -> {
             IssueCertificateResponse answer = stub().issueCertificate(IssueCertificateRequest.newBuilder()
                     .setToken(token.text())
                     .setNodeId(nodeId)
                     .setNodeName("host")
                     .setCertificateRequest(ByteString.copyFrom(csr))
                     .build());
-            return Enrolment.Signed.parse(answer.getCertificate().toByteArray(),
+            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
                     answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
                     answer.getCrossCertificate().toByteArray());
         });
     }
 
     /** A request with a key that lies in a folder of that name. */
-    private IssueCertificateRequest request(String nodeId, String folder) {
+    private IssueCertificateRequest request(String nodeId, String directory) {
         ByteString[] csr = new ByteString[1];
         try {
-            new Enrolment(new CredentialFile(DataFolder.open(dir.resolve(folder)))).first(trust.token(NodeRole.WORKER),
+            new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(directory)))).first(trust.token(NodeRole.WORKER),
                     request -> {
                         csr[0] = ByteString.copyFrom(request);
                         throw new IOException("only for the request");

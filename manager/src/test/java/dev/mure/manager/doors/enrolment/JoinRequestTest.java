@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.TestTrust;
 import dev.mure.manager.state.store.StateDelta;
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
-import dev.mure.trust.Enrolment;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
@@ -20,9 +20,9 @@ import dev.mure.trust.UnknownKeyException;
 import dev.mure.trust.grpc.EnrolmentRefusedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinRequest;
-import dev.mure.trust.grpc.Joined;
+import dev.mure.trust.grpc.JoinResult;
 import dev.mure.trust.grpc.RenewalCall;
-import dev.mure.trust.grpc.ReturnRequest;
+import dev.mure.trust.grpc.RejoinRequest;
 import dev.mure.v1.EnrolNode;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NodeEnrolment;
@@ -49,15 +49,15 @@ class JoinRequestTest {
 
     @TempDir
     private Path dir;
-    private DataFolder folder;
-    private FakeManager leader;
-    private FakeManager follower;
+    private DataDirectory directory;
+    private InMemoryManager leader;
+    private InMemoryManager follower;
 
     @BeforeEach
     void open() throws IOException {
-        folder = DataFolder.open(dir.resolve("node"));
-        leader = new FakeManager("m1", new FakeState(), Duration.ofSeconds(5));
-        follower = new FakeManager("m2", new FakeState(), Duration.ofSeconds(5));
+        directory = DataDirectory.open(dir.resolve("node"));
+        leader = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
+        follower = new InMemoryManager("m2", new FakeState(), Duration.ofSeconds(5));
         leader.initialise();
         leader.listManager(follower);
         follower.decisions.leading(false);
@@ -73,10 +73,10 @@ class JoinRequestTest {
 
     @Test
     void aNodeJoinsOnceAndKeepsWhatItGot() throws Exception {
-        Joined joined = join(NodeRole.WORKER, token(NodeRole.WORKER));
+        JoinResult joined = join(NodeRole.WORKER, token(NodeRole.WORKER));
         assertThat(joined.credentials().identity().nodeId()).isEqualTo(NODE);
         assertThat(joined.index()).isEqualTo(leader.state.current().index());
-        assertThat(new CredentialFile(folder).read()).contains(joined.credentials());
+        assertThat(new CredentialFile(directory).read()).contains(joined.credentials());
         assertThat(join(NodeRole.WORKER, token(NodeRole.WORKER)).credentials()).isEqualTo(joined.credentials());
         assertThat(leader.state.current().index()).isEqualTo(joined.index());
     }
@@ -98,15 +98,15 @@ class JoinRequestTest {
     @Test
     void aTokenOfAnotherClusterIsNotShown() {
         assertThatThrownBy(
-                () -> join(NodeRole.WORKER, new TestTrust(FakeManager.CLUSTER_ID).token(NodeRole.WORKER)))
+                () -> join(NodeRole.WORKER, new TestTrust(InMemoryManager.CLUSTER_ID).token(NodeRole.WORKER)))
                 .isInstanceOf(EnrolmentRefusedException.class)
                 .hasMessageContaining("remote CA does not match fingerprint");
     }
 
     @Test
     void aRefusalIsFinal() {
-        JoinToken wrong = JoinToken.of(FakeManager.TRUST.authority.root(),
-                JoinToken.newSecret(FakeManager.TRUST.random));
+        JoinToken wrong = JoinToken.of(InMemoryManager.TRUST.authority.root(),
+                JoinToken.newSecret(InMemoryManager.TRUST.random));
         assertThatThrownBy(() -> join(NodeRole.WORKER, wrong)).isInstanceOf(EnrolmentRefusedException.class)
                 .hasMessageContaining("refuses: a valid join token is necessary");
     }
@@ -124,14 +124,14 @@ class JoinRequestTest {
         Credentials anew = join(role, token(role)).credentials();
         assertThat(anew.identity()).isEqualTo(expired.identity());
         assertThat(anew.isGood(Instant.now())).isTrue();
-        assertThat(new CredentialFile(folder).read()).contains(anew);
+        assertThat(new CredentialFile(directory).read()).contains(anew);
         assertThat(join(role, token(role)).credentials()).isEqualTo(anew);
     }
 
     @Test
     void anExpiredCertificateIsExchangedForTheSameKeyOnly() throws Exception {
         expired(NodeRole.WORKER);
-        new CredentialFile(folder).write(expiredCredentials(NodeRole.WORKER));
+        new CredentialFile(directory).write(expiredCredentials(NodeRole.WORKER));
         assertThatThrownBy(() -> join(NodeRole.WORKER, token(NodeRole.WORKER)))
                 .isInstanceOf(EnrolmentRefusedException.class)
                 .hasMessageContaining("is in the cluster already, with another key");
@@ -140,27 +140,27 @@ class JoinRequestTest {
     @ParameterizedTest
     @EnumSource(NodeRole.class)
     void aNodeThatWasAwayWhileTheRootWasReplacedGetsAnotherCertificateWithAToken(NodeRole role) throws Exception {
-        Credentials outdated = known(role, new TestTrust(FakeManager.CLUSTER_ID).credentials(NODE, role));
+        Credentials outdated = known(role, new TestTrust(InMemoryManager.CLUSTER_ID).credentials(NODE, role));
         Credentials anew = join(role, token(role)).credentials();
         assertThat(anew.identity()).isEqualTo(outdated.identity());
-        assertThat(anew.root()).isEqualTo(FakeManager.TRUST.authority.root());
+        assertThat(anew.root()).isEqualTo(InMemoryManager.TRUST.authority.root());
     }
 
     @ParameterizedTest
     @EnumSource(NodeRole.class)
     void aNodeWhoseCertificateHasExpiredComesBackWithoutAToken(NodeRole role) throws Exception {
         Credentials expired = expired(role);
-        Credentials anew = new ReturnRequest(folder, List.of(follower.address())).untilAnswered(expired);
+        Credentials anew = new RejoinRequest(directory, List.of(follower.address())).untilAnswered(expired);
         assertThat(anew.identity()).isEqualTo(expired.identity());
         assertThat(anew.isGood(Instant.now())).isTrue();
-        assertThat(new CredentialFile(folder).read()).contains(anew);
+        assertThat(new CredentialFile(directory).read()).contains(anew);
     }
 
     @Test
     void aRemovedNodeDoesNotComeBackByItsKey() throws Exception {
         Credentials expired = expired(NodeRole.WORKER);
         leader.state.apply(Mutation.newBuilder().setRemoveNode(NODE).build());
-        assertThatThrownBy(() -> new ReturnRequest(folder, List.of(follower.address())).untilAnswered(expired))
+        assertThatThrownBy(() -> new RejoinRequest(directory, List.of(follower.address())).untilAnswered(expired))
                 .isInstanceOf(UnknownKeyException.class).hasMessageContaining("was removed from this cluster");
     }
 
@@ -181,9 +181,9 @@ class JoinRequestTest {
     @Test
     void aTokenThatIsOfNoUseTakesNoGoodCertificateAway() throws Exception {
         Credentials good = join(NodeRole.WORKER, token(NodeRole.WORKER)).credentials();
-        JoinToken stray = new TestTrust(FakeManager.CLUSTER_ID).token(NodeRole.WORKER);
+        JoinToken stray = new TestTrust(InMemoryManager.CLUSTER_ID).token(NodeRole.WORKER);
         assertThat(join(NodeRole.WORKER, stray).credentials()).isEqualTo(good);
-        assertThat(new CredentialFile(folder).read()).contains(good);
+        assertThat(new CredentialFile(directory).read()).contains(good);
     }
 
     /** A node that was let in and came back too late. */
@@ -192,7 +192,7 @@ class JoinRequestTest {
     }
 
     private Credentials known(NodeRole role, Credentials expired) throws IOException {
-        new CredentialFile(folder).write(expired);
+        new CredentialFile(directory).write(expired);
         leader.state.apply(Mutation.newBuilder()
                 .setEnrolNode(EnrolNode.newBuilder().setNodeId(NODE).setName("host").setEnrolment(
                         NodeEnrolment.newBuilder().setRole(ClusterAuthority.role(role))
@@ -203,18 +203,18 @@ class JoinRequestTest {
     }
 
     private static Credentials expiredCredentials(NodeRole role) {
-        return FakeManager.TRUST.credentials(NODE, role,
+        return InMemoryManager.TRUST.credentials(NODE, role,
                 Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(1));
     }
 
     @Test
     void aNodeRenewsWithItsOwnCertificate() throws Exception {
-        Joined joined = join(NodeRole.WORKER, token(NodeRole.WORKER));
+        JoinResult joined = join(NodeRole.WORKER, token(NodeRole.WORKER));
         ManagedChannel channel = NettyChannelBuilder.forTarget("dns:///" + follower.address())
                 .sslContext(GrpcTls.client(new NodeTls(joined.credentials())))
                 .build();
         try {
-            assertThat(new Enrolment(new CredentialFile(folder)).next(joined.credentials(),
+            assertThat(new CertificateEnroller(new CredentialFile(directory)).next(joined.credentials(),
                     request -> RenewalCall.on(channel, request)).identity())
                     .isEqualTo(joined.credentials().identity());
         } finally {
@@ -224,17 +224,17 @@ class JoinRequestTest {
 
     @Test
     void whoLeavesItToTheTokenIsWhatItIsFor() throws Exception {
-        Joined joined = new JoinRequest(folder, NODE, "host", Optional.empty(), token(NodeRole.MANAGER),
+        JoinResult joined = new JoinRequest(directory, NODE, "host", Optional.empty(), token(NodeRole.MANAGER),
                 List.of(follower.address())).join(SOON);
         assertThat(joined.credentials().identity().role()).isEqualTo(NodeRole.MANAGER);
     }
 
-    private Joined join(NodeRole wanted, JoinToken token) throws Exception {
-        return new JoinRequest(folder, NODE, "host", Optional.of(wanted), token, List.of(follower.address()))
+    private JoinResult join(NodeRole wanted, JoinToken token) throws Exception {
+        return new JoinRequest(directory, NODE, "host", Optional.of(wanted), token, List.of(follower.address()))
                 .join(SOON);
     }
 
     private static JoinToken token(NodeRole role) {
-        return FakeManager.TRUST.token(role);
+        return InMemoryManager.TRUST.token(role);
     }
 }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
-import dev.mure.manager.planning.RootExchange;
+import dev.mure.manager.planning.RootRotationRule;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.JoinToken;
@@ -50,17 +50,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** How the cluster's root is replaced, through real gRPC doors; the state alone says how far it is. */
 class RootRotationTest {
 
-    private static final RootCertificate OLD = FakeManager.TRUST.authority.root();
+    private static final RootCertificate OLD = InMemoryManager.TRUST.authority.root();
     private static final Duration GRACE = Duration.ofMinutes(20);
 
     private final FakeState state = new FakeState();
-    private FakeManager leader;
+    private InMemoryManager leader;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
-        leader = new FakeManager("m1", state, Duration.ofSeconds(2));
+        leader = new InMemoryManager("m1", state, Duration.ofSeconds(2));
         leader.initialise();
         channel = leader.connect();
         control = ControlGrpc.newBlockingStub(channel);
@@ -99,7 +99,7 @@ class RootRotationTest {
     }
 
     private RootStanding standing(String node) {
-        return WantedMembership.of(state.current(), node).orElseThrow().getRoot();
+        return DesiredMembership.of(state.current(), node).orElseThrow().getRoot();
     }
 
     private void exchanged(String node, ByteString digest) {
@@ -114,14 +114,14 @@ class RootRotationTest {
 
     /** What the leader does again and again; answers whether that was the end. */
     private boolean look() {
-        Optional<Mutation> end = RootExchange.end(state.current(), state.nowMillis(), Set.of("m1-1"));
+        Optional<Mutation> end = RootRotationRule.end(state.current(), state.nowMillis(), Set.of("m1-1"));
         end.ifPresent(state::apply);
         return end.isPresent();
     }
 
     @Test
     void theOldRootGoesWhenAllNodesHaveCertificatesOfTheNewOne() {
-        JoinToken old = FakeManager.TRUST.token(NodeRole.WORKER);
+        JoinToken old = InMemoryManager.TRUST.token(NodeRole.WORKER);
         rotate();
         ByteString fresh = trust().getRotation().getRootDigest();
         assertThat(trust().getRootCertificate().toByteArray()).as("what is trusted").isEqualTo(OLD.encoded());
@@ -180,9 +180,9 @@ class RootRotationTest {
         exchanged("w1", trust().getRotation().getRootDigest());
         state.advance(GRACE);
         state.apply(Mutation.newBuilder().setLeaderBegan(dev.mure.v1.LeaderBegan.getDefaultInstance()).build());
-        assertThat(RootExchange.end(state.current(), state.nowMillis(), Set.of())).isEmpty();
+        assertThat(RootRotationRule.end(state.current(), state.nowMillis(), Set.of())).isEmpty();
         state.advance(Duration.ofSeconds(5));
-        assertThat(RootExchange.end(state.current(), state.nowMillis(), Set.of())).isPresent();
+        assertThat(RootRotationRule.end(state.current(), state.nowMillis(), Set.of())).isPresent();
     }
 
     @Test
@@ -240,7 +240,7 @@ class RootRotationTest {
     @Test
     void takesARootOfTheOperatorsOwn() {
         CertificateAuthority own =
-                CertificateAuthority.create("somebody", FakeManager.TRUST.random, Instant.now());
+                CertificateAuthority.create("somebody", InMemoryManager.TRUST.random, Instant.now());
         RotateRootRequest request = RotateRootRequest.newBuilder()
                 .setRootCertificate(ByteString.copyFrom(own.root().encoded()))
                 .setRootKey(ByteString.copyFrom(own.encodedKey()))

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import dev.mure.manager.doors.api.Caller;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.KnownLeader;
 import dev.mure.manager.doors.api.SpecSamples;
@@ -68,16 +68,16 @@ import org.junit.jupiter.api.Test;
 /** Two managers with real doors on loopback; the client talks to the one that does not lead. */
 class LeaderForwardingTest {
 
-    private FakeManager leader;
-    private FakeManager follower;
+    private InMemoryManager leader;
+    private InMemoryManager follower;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
     private PeerGrpc.PeerBlockingStub peer;
 
     @BeforeEach
     void open() throws IOException {
-        leader = new FakeManager("m1", new FakeState(), Duration.ofMillis(400));
-        follower = new FakeManager("m2", new FakeState(), Duration.ofMillis(400));
+        leader = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(400));
+        follower = new InMemoryManager("m2", new FakeState(), Duration.ofMillis(400));
         leader.initialise();
         leader.listManager(follower);
         follower.decisions.leading(false);
@@ -143,16 +143,16 @@ class LeaderForwardingTest {
         ServiceSpec.Builder spec = SpecSamples.redis("web", "redis:3.0.6").toBuilder();
         spec.getTaskBuilder().getContainerBuilder().setReadOnly(true);
         CreateServiceRequest request = CreateServiceRequest.newBuilder().setSpec(spec).build();
-        NodeTls tls = new NodeTls(FakeManager.TRUST.credentials("m2", NodeRole.MANAGER));
+        NodeTls tls = new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER));
         try (ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime)) {
-            LeaderLink link = new LeaderLink("m2", changing, follower.state, channels);
+            LeaderClient link = new LeaderClient("m2", changing, follower.state, channels);
             // Where the leader takes long to say which build it is, nothing was sent, and callers try again.
             await().until(() -> {
                 leaders.clear();
                 leaders.add("m1");
                 return Context.current().withValue(Caller.KEY, Caller.ON_THIS_MACHINE)
                         .call(() -> link.passOn(ControlGrpc.getCreateServiceMethod(), request, Duration.ofSeconds(30)));
-            }, LeaderLink.Outcome.Answered.class::isInstance);
+            }, LeaderClient.Outcome.Answered.class::isInstance);
         }
     }
 
@@ -248,10 +248,10 @@ class LeaderForwardingTest {
 
     @Test
     void leavesTheCallerTimeToHearThatThereIsNoLeader() {
-        Duration patience = Duration.ofSeconds(5);
-        assertThat(LeaderForwarding.waiting(patience, Duration.ofSeconds(20))).isEqualTo(patience);
-        assertThat(LeaderForwarding.waiting(patience, Duration.ofSeconds(4))).isEqualTo(Duration.ofSeconds(3));
-        assertThat(LeaderForwarding.waiting(patience, Duration.ZERO)).isZero();
+        Duration timeout = Duration.ofSeconds(5);
+        assertThat(LeaderForwarding.waiting(timeout, Duration.ofSeconds(20))).isEqualTo(timeout);
+        assertThat(LeaderForwarding.waiting(timeout, Duration.ofSeconds(4))).isEqualTo(Duration.ofSeconds(3));
+        assertThat(LeaderForwarding.waiting(timeout, Duration.ZERO)).isZero();
     }
 
     @Test
@@ -269,7 +269,7 @@ class LeaderForwardingTest {
         assertThat(peer.getReadIndex(GetReadIndexRequest.getDefaultInstance()).getIndex())
                 .isEqualTo(leader.state.current().index());
         peer.admitManager(AdmitManagerRequest.newBuilder()
-                .setClusterId(FakeManager.CLUSTER_ID)
+                .setClusterId(InMemoryManager.CLUSTER_ID)
                 .setNodeId("m2")
                 .setRole(ManagerRole.newBuilder().setRaftPeerId("m2-1").setRaftAddress("h:1").setGrpcAddress("h:2"))
                 .build());
@@ -277,7 +277,7 @@ class LeaderForwardingTest {
         assertThatThrownBy(() -> peer.admitManager(AdmitManagerRequest.newBuilder().setClusterId("other").build()))
                 .hasMessageStartingWith("FAILED_PRECONDITION: the manager wants to join cluster \"other\"");
         assertThatThrownBy(
-                () -> peer.admitManager(AdmitManagerRequest.newBuilder().setClusterId(FakeManager.CLUSTER_ID).build()))
+                () -> peer.admitManager(AdmitManagerRequest.newBuilder().setClusterId(InMemoryManager.CLUSTER_ID).build()))
                 .hasMessageStartingWith("INVALID_ARGUMENT: a manager that joins must name");
         assertThatThrownBy(() -> peer.report(ReportRequest.newBuilder().setManagerId("m1").build()))
                 .hasMessageStartingWith("INVALID_ARGUMENT: a manager speaks for itself only");
@@ -296,7 +296,7 @@ class LeaderForwardingTest {
                 .setPutCluster(cluster.toBuilder().setEncryption(ClusterEncryption.newBuilder().setDataKeyId(2)))
                 .build());
         AdmitManagerRequest late = AdmitManagerRequest.newBuilder()
-                .setClusterId(FakeManager.CLUSTER_ID)
+                .setClusterId(InMemoryManager.CLUSTER_ID)
                 .setNodeId("m2")
                 .setRole(ManagerRole.newBuilder().setRaftPeerId("new-1").setRaftAddress("h:1").setGrpcAddress("h:2"))
                 .setDataKeyId(1)
@@ -306,16 +306,16 @@ class LeaderForwardingTest {
                         + " up to 1, the cluster is at 2: it has to get them first");
         assertThatThrownBy(() -> peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId("other").build()))
                 .hasMessageStartingWith("FAILED_PRECONDITION: the manager wants to join cluster \"other\"");
-        assertThat(peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId(FakeManager.CLUSTER_ID).build())
-                .getRing()).isEqualTo(FakeManager.KEYS.message());
-        peer.admitManager(late.toBuilder().setDataKeyId(FakeManager.KEYS.newestId()).build());
+        assertThat(peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId(InMemoryManager.CLUSTER_ID).build())
+                .getRing()).isEqualTo(InMemoryManager.KEYS.message());
+        peer.admitManager(late.toBuilder().setDataKeyId(InMemoryManager.KEYS.newestId()).build());
         assertThat(leader.admitted).hasSize(1);
     }
 
     @Test
     void answersEverywhereWhatAnyManagerKnows() {
         DescribeClusterResponse described = peer.describeCluster(DescribeClusterRequest.getDefaultInstance());
-        assertThat(described.getClusterId()).isEqualTo(FakeManager.CLUSTER_ID);
+        assertThat(described.getClusterId()).isEqualTo(InMemoryManager.CLUSTER_ID);
         assertThat(described.getRaftGroupId()).isEqualTo("group");
         assertThat(peer.getTerm(GetTermRequest.getDefaultInstance()).getTerm()).isEqualTo(7);
         assertThat(HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance()).getStatus())
@@ -358,7 +358,7 @@ class LeaderForwardingTest {
         leader.close();
         assertThatThrownBy(() -> create("db"));
         assertThatThrownBy(() -> create("db"));
-        try (FakeManager again = new FakeManager("m1", leader.state, Duration.ofMillis(400), port)) {
+        try (InMemoryManager again = new InMemoryManager("m1", leader.state, Duration.ofMillis(400), port)) {
             again.leadership.leader = Optional.of("m1");
             create("db");
             assertThat(again.decisions.transactions()).hasSize(1);

@@ -11,7 +11,7 @@ import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.MethodSchema;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.api.TestTrust;
-import dev.mure.manager.doors.forwarding.LeaderLink;
+import dev.mure.manager.doors.forwarding.LeaderClient;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
@@ -81,7 +81,7 @@ class AccessMatrixTest {
     private final FakeState state = new FakeState();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final Credentials demoted = trust.credentials("d1", NodeRole.MANAGER);
-    private GrpcDoor door;
+    private GrpcServer door;
 
     @BeforeEach
     void open() throws IOException {
@@ -96,7 +96,7 @@ class AccessMatrixTest {
                     .build());
         }
         state.apply(Mutation.newBuilder().setRemoveNode(REMOVED).build());
-        door = new GrpcDoor(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), GrpcTls.server(tls("m1")),
+        door = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), GrpcTls.server(tls("m1")),
                 new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty, services(OURS));
         door.start();
     }
@@ -143,7 +143,7 @@ class AccessMatrixTest {
     @Test
     void whatADemotedManagerPassesOnIsNotTaken() {
         Metadata headers = new Metadata();
-        headers.put(LeaderLink.FORWARDED, "1");
+        headers.put(LeaderClient.FORWARDED, "1");
         headers.put(Caller.HEADER, Caller.ON_THIS_MACHINE.header());
         Channel demotedManager = ClientInterceptors.intercept(connect(GrpcTls.client(new NodeTls(demoted))),
                 MetadataUtils.newAttachHeadersInterceptor(headers));

@@ -54,7 +54,7 @@ class GrpcDoorLimitsTest {
     private final AtomicLong nanos = new AtomicLong();
     private final AtomicReference<Instant> wallTime = new AtomicReference<>(Instant.now());
     private final List<ManagedChannel> channels = new ArrayList<>();
-    private GrpcDoor door;
+    private GrpcServer door;
 
     @BeforeEach
     void open() throws IOException {
@@ -62,7 +62,7 @@ class GrpcDoorLimitsTest {
                 .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setTrust(trust.inState()))
                 .build());
         InstantSource clock = wallTime::get;
-        door = new GrpcDoor(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+        door = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 GrpcTls.server(new NodeTls(trust.credentials("m1", NodeRole.MANAGER))),
                 new AccessControl(state, clock, nanos::get), Optional::empty,
                 List.of(new ControlGrpc.ControlImplBase() {}.bindService(),

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import dev.mure.fuzz.Fuzz;
-import dev.mure.manager.doors.api.AgentReports;
+import dev.mure.manager.doors.api.LocalAgentReporter;
 import dev.mure.manager.doors.api.BytesMarshaller;
 import dev.mure.manager.doors.api.Caller;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.ImmediateDecisions;
 import dev.mure.manager.doors.api.RandomMessages;
@@ -59,20 +59,20 @@ class RpcFuzzTest {
     private static final Set<Status.Code> CRASHED = EnumSet.of(Status.Code.UNKNOWN, Status.Code.INTERNAL);
     private static final Set<String> LEAVING = Set.of("mure.v1.Control/LeaveSwarm");
 
-    private FakeManager manager;
+    private InMemoryManager manager;
     private Dispatcher dispatcher;
     private Server server;
     private ManagedChannel channel;
 
     @BeforeEach
     void open() throws IOException {
-        manager = new FakeManager("m1", new FakeState(), Duration.ofMillis(50));
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(50));
         manager.initialise();
         manager.state.apply(Mutation.newBuilder()
                 .setPutNode(PutNode.newBuilder().setId("n1").setAvailability(Node.Availability.ACTIVE))
                 .build());
         dispatcher = new Dispatcher("m1", manager.state, manager.leadership,
-                AgentReports.to(new ImmediateDecisions(manager.state)), () -> "s1", System::nanoTime);
+                LocalAgentReporter.to(new ImmediateDecisions(manager.state)), () -> "s1", System::nanoTime);
         dispatcher.start();
         String name = InProcessServerBuilder.generateName();
         InProcessServerBuilder builder =

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Calls and streams over HTTP. */
-class ConnectBridgeTest extends OpenDoor {
+class ConnectBridgeTest extends HttpServerFixture {
 
     @Test
     void answersUnaryCallsInBothCodecsOnOneConnection() throws IOException {

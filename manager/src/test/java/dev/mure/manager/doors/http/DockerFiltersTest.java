@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** List filters and network options mean what they mean in Docker. */
-class DockerFiltersTest extends OpenDoor {
+class DockerFiltersTest extends HttpServerFixture {
 
     @Test
     void networksAreFilteredByRegularExpressions() throws IOException {

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The address that Docker's API shows for a service that only publishes a port. */
-class DockerIngressTest extends OpenDoor {
+class DockerIngressTest extends HttpServerFixture {
 
     private static final String WEB = """
             {"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"web:1"}},

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Settings of the swarm and of networks that Docker's clients send. */
-class DockerSettingsTest extends OpenDoor {
+class DockerSettingsTest extends HttpServerFixture {
 
     private static final String SETTINGS = """
             {"Name":"default","Labels":{"site":"a"},"Orchestration":{"TaskHistoryRetentionLimit":3},

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Specs, PreviousSpec, Version.Index and UpdateStatus of services, as a swarm returns them. */
-class DockerSpecsTest extends OpenDoor {
+class DockerSpecsTest extends HttpServerFixture {
 
     private static final String MINIMAL = """
             {"Name":"web","Labels":{},"TaskTemplate":{"ContainerSpec":{"Image":"web:1","Isolation":"default"},

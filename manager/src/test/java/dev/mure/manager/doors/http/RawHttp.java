@@ -118,7 +118,7 @@ public final class RawHttp implements AutoCloseable {
 
     /** The next frame of a streamed, chunked or closed body. */
     Frame frame(ChunkedBody body) throws IOException {
-        byte[] header = body.read(Envelope.HEADER_BYTES);
+        byte[] header = body.read(StreamFrame.HEADER_BYTES);
         int length = ByteBuffer.wrap(header, 1, 4).getInt();
         return new Frame(header[0], ByteString.copyFrom(body.read(length)));
     }

@@ -3,7 +3,7 @@ package dev.mure.manager.doors.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.manager.state.limits.Patience;
+import dev.mure.manager.state.limits.HttpTimeouts;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Service;
@@ -19,11 +19,11 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Clients that are slow on purpose, at a door that has little patience. They send a byte now and then, so they are never idle. */
-class SlowClientsTest extends OpenDoor {
+class SlowClientsTest extends HttpServerFixture {
 
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final Duration PAUSE = Duration.ofMillis(50);
-    private static final Patience LITTLE = new Patience(Duration.ofMillis(600), Duration.ofMillis(600),
+    private static final HttpTimeouts LITTLE = new HttpTimeouts(Duration.ofMillis(600), Duration.ofMillis(600),
             Duration.ofMillis(600), Duration.ofMillis(600), Duration.ofSeconds(60));
 
     SlowClientsTest() {
@@ -31,7 +31,7 @@ class SlowClientsTest extends OpenDoor {
     }
 
     private SocketChannel connect() throws IOException {
-        return SocketChannel.open(UnixDomainSocketAddress.of(folder.resolve("mure.sock")));
+        return SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve("mure.sock")));
     }
 
     private static void send(SocketChannel channel, String text) throws IOException {
@@ -63,7 +63,7 @@ class SlowClientsTest extends OpenDoor {
 
     @Test
     void cutsAHeadThatDoesNotEndAfterARequestThatDid() throws IOException {
-        try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(folder.resolve("mure.sock")))) {
+        try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(directory.resolve("mure.sock")))) {
             assertThat(client.post("/mure.v1.Control/GetCluster", "application/json",
                     "{}".getBytes(StandardCharsets.UTF_8)).status()).isEqualTo(200);
             client.dribble("POST /mure.v1.Control/GetCluster HTTP/1.1\r\nHost: x\r\nX: ");
@@ -80,7 +80,7 @@ class SlowClientsTest extends OpenDoor {
 
     @Test
     void leavesAConnectionAloneThatWaitsBetweenTwoRequests() throws IOException {
-        try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(folder.resolve("mure.sock")))) {
+        try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(directory.resolve("mure.sock")))) {
             byte[] body = "{}".getBytes(StandardCharsets.UTF_8);
             assertThat(client.post("/mure.v1.Control/GetCluster", "application/json", body).status()).isEqualTo(200);
             long until = System.nanoTime() + LITTLE.head().multipliedBy(3).toNanos();

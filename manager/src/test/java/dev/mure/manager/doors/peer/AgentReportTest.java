@@ -3,8 +3,8 @@ package dev.mure.manager.doors.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.doors.api.FakeState;
-import dev.mure.manager.replication.leader.Decided;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -31,7 +31,7 @@ class AgentReportTest {
     private final FakeState state = new FakeState();
 
     @Test
-    void makesAnUnknownNode() throws Refusal {
+    void makesAnUnknownNode() throws RejectedException {
         decide(opened("n1", "one", "s1"));
         Node node = state.current().node("n1").orElseThrow();
         assertThat(node.getName()).isEqualTo("one");
@@ -40,7 +40,7 @@ class AgentReportTest {
     }
 
     @Test
-    void namesANodeAfterItsHostIfTheAgentDoesNot() throws Refusal {
+    void namesANodeAfterItsHostIfTheAgentDoesNot() throws RejectedException {
         decide(opened("n1", "", "s1"));
         assertThat(state.current().node("n1").orElseThrow().getName()).isEqualTo("host");
         decide(opened("n1", "one", "s2"));
@@ -50,7 +50,7 @@ class AgentReportTest {
     }
 
     @Test
-    void leavesWhatAUserSaidOfTheNodeAlone() throws Refusal {
+    void leavesWhatAUserSaidOfTheNodeAlone() throws RejectedException {
         decide(opened("n1", "one", "s1"));
         Label zone = Label.newBuilder().setKey("zone").setValue("a").build();
         state.apply(Mutation.newBuilder()
@@ -69,7 +69,7 @@ class AgentReportTest {
 
     @ParameterizedTest
     @EnumSource(names = {"TASK_STATE_PREPARING", "TASK_STATE_RUNNING", "TASK_STATE_FAILED"})
-    void changesNothingWhenRepeated(TaskState seen) throws Refusal {
+    void changesNothingWhenRepeated(TaskState seen) throws RejectedException {
         ReportRequest report = observed("n1", "s1", "t1", seen).toBuilder()
                 .mergeFrom(opened("n1", "one", "s1"))
                 .build();
@@ -83,7 +83,7 @@ class AgentReportTest {
     }
 
     @Test
-    void countsWhatTheSameReportOpened() throws Refusal {
+    void countsWhatTheSameReportOpened() throws RejectedException {
         task("t1", "n1");
         decide(opened("n1", "one", "s1").toBuilder()
                 .mergeFrom(observed("n1", "s1", "t1", TaskState.TASK_STATE_RUNNING))
@@ -93,7 +93,7 @@ class AgentReportTest {
     }
 
     @Test
-    void leavesOutWhatDoesNotBelong() throws Refusal {
+    void leavesOutWhatDoesNotBelong() throws RejectedException {
         task("t1", "n1");
         task("t2", "n2");
         decide(opened("n1", "one", "s1"));
@@ -108,7 +108,7 @@ class AgentReportTest {
     }
 
     @Test
-    void condemnsOnlyWhatIsUnknownToAll() throws Refusal {
+    void condemnsOnlyWhatIsUnknownToAll() throws RejectedException {
         task("t1", "n1");
         ReportRequest.Builder report = opened("n1", "one", "s1").toBuilder();
         report.getOpenedBuilder(0).addUnknownTaskIds("t1").addUnknownTaskIds("t9");
@@ -120,8 +120,8 @@ class AgentReportTest {
         assertThat(condemned.getNodeId()).isEqualTo("n1");
     }
 
-    private List<Mutation> decide(ReportRequest report) throws Refusal {
-        Decided<ReportResponse> decided = new AgentReport(report).decide(state.current(), 1);
+    private List<Mutation> decide(ReportRequest report) throws RejectedException {
+        DecisionResult<ReportResponse> decided = new AgentReport(report).decide(state.current(), 1);
         if (!decided.mutations().isEmpty()) {
             state.apply(decided.mutations(), Optional.empty());
         }

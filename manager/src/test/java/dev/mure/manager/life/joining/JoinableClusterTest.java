@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 class JoinableClusterTest {
 
     private static final String CLUSTER = "c".repeat(25);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** As in an upgrade, whose first manager meets a leader of the build before. */
     @Test
@@ -54,7 +54,7 @@ class JoinableClusterTest {
         try (ManagerChannels channels = new ManagerChannels(
                 GrpcTls.client(new NodeTls(trust.credentials("m2", NodeRole.MANAGER))), System::nanoTime)) {
             new JoinableCluster(channels, List.of("127.0.0.1:" + leader.getPort())).admit(
-                    AdmitManagerRequest.newBuilder().setClusterId(CLUSTER).setNodeId("m2").build(), keys, PATIENCE,
+                    AdmitManagerRequest.newBuilder().setClusterId(CLUSTER).setNodeId("m2").build(), keys, TIMEOUT,
                     new CompletableFuture<>());
         } finally {
             leader.shutdownNow();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.doors.api.TestTrust;
-import dev.mure.manager.life.start.CannotStartException;
-import dev.mure.node.DataFolder;
+import dev.mure.manager.life.start.StartupException;
+import dev.mure.node.DataDirectory;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeRole;
@@ -19,16 +19,16 @@ class ManagerCertificateTest {
 
     @Test
     void aMemberNeedsAManagersCertificate(@TempDir Path dir) throws Exception {
-        DataFolder folder = DataFolder.open(dir);
-        CredentialFile file = new CredentialFile(folder);
-        assertThatThrownBy(() -> ManagerCertificate.ofMember(folder)).isInstanceOf(CannotStartException.class)
+        DataDirectory directory = DataDirectory.open(dir);
+        CredentialFile file = new CredentialFile(directory);
+        assertThatThrownBy(() -> ManagerCertificate.ofMember(directory)).isInstanceOf(StartupException.class)
                 .hasMessageContaining(file.path() + " holds no manager's certificate: bring it back");
         file.write(trust.credentials("n1", NodeRole.WORKER));
-        assertThatThrownBy(() -> ManagerCertificate.ofMember(folder)).isInstanceOf(CannotStartException.class);
+        assertThatThrownBy(() -> ManagerCertificate.ofMember(directory)).isInstanceOf(StartupException.class);
         Credentials manager = trust.credentials("n1", NodeRole.MANAGER);
         file.write(manager);
-        assertThat(ManagerCertificate.ofMember(folder)).isEqualTo(manager);
+        assertThat(ManagerCertificate.ofMember(directory)).isEqualTo(manager);
         file.delete();
-        assertThat(ManagerCertificate.find(folder)).isEmpty();
+        assertThat(ManagerCertificate.find(directory)).isEmpty();
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class StandbyFileTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     static Stream<Arguments> stored() {
         return Stream.of(Arguments.of("managers=a:1,[::1]:2\n", new Note(List.of("a:1", "[::1]:2"), true)),
@@ -28,8 +28,8 @@ class StandbyFileTest {
     @ParameterizedTest
     @MethodSource("stored")
     void whatReleasedBuildsWroteIsReadAndWrittenAlike(String text, Note note) throws IOException {
-        Path path = Files.writeString(folder.resolve("standby"), text);
-        StandbyFile file = new StandbyFile(folder);
+        Path path = Files.writeString(directory.resolve("standby"), text);
+        StandbyFile file = new StandbyFile(directory);
         assertThat(file.read()).isEqualTo(note);
 
         file.delete();
@@ -40,6 +40,6 @@ class StandbyFileTest {
 
     @Test
     void aNodeWithoutTheFileWasNotDemoted() throws IOException {
-        assertThat(new StandbyFile(folder).read()).isEqualTo(new Note(List.of(), false));
+        assertThat(new StandbyFile(directory).read()).isEqualTo(new Note(List.of(), false));
     }
 }

@@ -6,7 +6,7 @@ import static dev.mure.manager.NodeMutations.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.Credentials;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class RestoredClusterTest {
 
-    private static final Credentials FOUNDER = FakeManager.TRUST.credentials("new", NodeRole.MANAGER);
+    private static final Credentials FOUNDER = InMemoryManager.TRUST.credentials("new", NodeRole.MANAGER);
     private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
 
     @Test
@@ -76,8 +76,8 @@ class RestoredClusterTest {
         return Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder().setClockMillis(77_000)
                 .addAllMutations(List.of(
                         Mutation.newBuilder()
-                                .setPutCluster(Cluster.newBuilder().setId(FakeManager.CLUSTER_ID).setEpoch(epoch)
-                                        .setTrust(FakeManager.TRUST.inState()))
+                                .setPutCluster(Cluster.newBuilder().setId(InMemoryManager.CLUSTER_ID).setEpoch(epoch)
+                                        .setTrust(InMemoryManager.TRUST.inState()))
                                 .build(),
                         node("gone"), manager("gone"),
                         node("both"), manager("both"), session("both", "both"),

@@ -32,7 +32,7 @@ class AdvertisedAddressTest {
     @Test
     void severalAreListedInOneLine() {
         assertThatThrownBy(() -> AdvertisedAddress.among(links("eth1=HARDWARE:192.168.1.1 eth0=HARDWARE:10.0.0.1")))
-                .isInstanceOf(WrongUsageException.class)
+                .isInstanceOf(UsageException.class)
                 .hasMessage(
                         "this machine has several addresses, 10.0.0.1 (eth0), 192.168.1.1 (eth1): add --advertise with"
                                 + " the one at which the other machines reach it");

@@ -2,7 +2,7 @@ package dev.mure.manager.life.start;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import dev.mure.node.NodeAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,13 +21,13 @@ class LastStartTest {
 
     @Test
     void isReadAsItWasWrittenUntilTheNodeLeaves() throws IOException {
-        DataFolder folder = DataFolder.open(dir);
+        DataDirectory directory = DataDirectory.open(dir);
         assertThat(LastStart.in(dir)).isEqualTo(LastStart.in(dir.resolve("missing")));
 
-        TOLD.write(folder);
+        TOLD.write(directory);
         assertThat(LastStart.in(dir)).isEqualTo(TOLD);
 
-        LastStart.forget(folder);
+        LastStart.forget(directory);
         assertThat(LastStart.in(dir).advertise()).isEmpty();
     }
 

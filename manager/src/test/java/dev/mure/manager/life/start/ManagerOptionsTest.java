@@ -28,7 +28,7 @@ class ManagerOptionsTest {
     @Test
     void refusesToListenWhereNobodyFindsIt() {
         assertThatThrownBy(() -> options(Optional.of("127.0.0.1"), "10.0.0.1").validate())
-                .isInstanceOf(WrongUsageException.class)
+                .isInstanceOf(UsageException.class)
                 .hasMessageContaining("--advertise 10.0.0.1 can't be reached from outside while --listen 127.0.0.1");
     }
 

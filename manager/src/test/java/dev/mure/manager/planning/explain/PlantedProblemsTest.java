@@ -59,81 +59,81 @@ class PlantedProblemsTest {
      * @param summary how the line begins
      * @param detail what one of the further lines has; empty if there need be none
      */
-    private record Planted(String what, Scenario made, Trouble cause, String name, String summary, String detail,
+    private record Planted(String what, Scenario made, ProblemKind cause, String name, String summary, String detail,
             String command) {}
 
     @TestFactory
     Stream<DynamicTest> causeAndStepAreNamed() {
         return Stream.of(
                 // ---- no node
-                new Planted("no room for the CPUs", sized(2).update(reserving(8 * CPU, 0)).scale(1), Trouble.NO_CPUS,
+                new Planted("no room for the CPUs", sized(2).update(reserving(8 * CPU, 0)).scale(1), ProblemKind.NO_CPUS,
                         "web.1",
                         "no suitable node (insufficient resources on 2 nodes): needs 8 CPUs",
                         "n1: needs 8 CPUs, 4 left",
                         RUN + "--reserve-cpu 4 web"),
                 new Planted("no room for the memory", sized(2).update(reserving(0, 64 * GIB)).scale(1),
-                        Trouble.NO_MEMORY,
+                        ProblemKind.NO_MEMORY,
                         "web.1", "no suitable node (insufficient resources on 2 nodes): needs 64GiB of memory",
                         "n2: needs 64GiB of memory, 8GiB left", "mure swarm join-token worker"),
                 new Planted("nothing left of what nodes declare", sized(1).update(spec -> {
                     spec.getResourcesBuilder().getReservationsBuilder().addGenericResourcesBuilder()
                             .getDiscreteResourceSpecBuilder().setKind("gpu").setValue(2);
                     return spec;
-                }).scale(1), Trouble.NO_GENERIC_RESOURCE, "web.1",
+                }).scale(1), ProblemKind.NO_GENERIC_RESOURCE, "web.1",
                         "no suitable node (insufficient resources on 1 node): needs 2 gpu",
                         "n1: needs 2 gpu, 0 left", RUN + "--generic-resource-rm gpu web"),
                 new Planted("as many on each node as there may be", sized(1).update(spec -> {
                     spec.getPlacementBuilder().setMaxReplicas(1);
                     return spec;
-                }).scale(2), Trouble.MAX_REPLICAS_REACHED, "web.2",
+                }).scale(2), ProblemKind.MAX_REPLICAS_REACHED, "web.2",
                         "no suitable node (max replicas per node limit exceed on 1 node)",
                         "n1: it has as many tasks of the service as it may have",
                         RUN + "--replicas-max-per-node 2 web"),
                 new Planted("host port taken by another service",
                         other(sized(1), publishing(8080)).update(publishing(8080))
                                 .scale(1),
-                        Trouble.PORT_TAKEN, "web.1", "no suitable node (host-mode port already in use on 1 node)",
+                        ProblemKind.PORT_TAKEN, "web.1", "no suitable node (host-mode port already in use on 1 node)",
                         "n1: port 8080 is held by db.1",
                         RUN + "--publish-rm 80/tcp --publish-add mode=host,target=80,published=8081,protocol=tcp web"),
                 new Planted("host port taken by the service itself", sized(1).update(publishing(8080)).scale(3),
-                        Trouble.PORT_TAKEN, "web.2", "no suitable node", "port 8080 is held by web.1",
+                        ProblemKind.PORT_TAKEN, "web.2", "no suitable node", "port 8080 is held by web.1",
                         "mure service scale web=1"),
                 new Planted("constraint that no node meets", sized(2).update(only("node.labels.disk==ssd")).scale(1),
-                        Trouble.CONSTRAINT_NOT_MET, "web.1",
+                        ProblemKind.CONSTRAINT_NOT_MET, "web.1",
                         "no suitable node (scheduling constraints not satisfied on 2 nodes)",
                         "n1: not met: node.labels.disk==ssd", "mure node update --label-add disk=ssd n1"),
                 new Planted("platform that no node runs", describe(sized(1), "n1",
                         agent -> agent.setOs("linux").setArchitecture("x86_64")).update(spec -> {
                             spec.getPlacementBuilder().addPlatformsBuilder().setOs("linux").setArchitecture("arm64");
                             return spec;
-                        }).scale(1), Trouble.PLATFORM_NOT_MET, "web.1",
+                        }).scale(1), ProblemKind.PLATFORM_NOT_MET, "web.1",
                         "no suitable node (unsupported platform on 1 node)",
                         "n1: the service is for linux/arm64, the node is linux/amd64", RUN + "--image IMAGE web"),
                 new Planted("global service for a platform that no node runs", describe(Scenario.nodes(1), "n1",
                         agent -> agent.setOs("linux").setArchitecture("x86_64")).createGlobal("v1").update(spec -> {
                             spec.getPlacementBuilder().addPlatformsBuilder().setOs("linux").setArchitecture("arm64");
                             return spec;
-                        }).settleFor(30_000), Trouble.PLATFORM_NOT_MET, "web",
+                        }).settleFor(30_000), ProblemKind.PLATFORM_NOT_MET, "web",
                         "no task: the service is for linux/arm64, the nodes are linux/amd64", "",
                         RUN + "--image IMAGE web"),
                 new Planted("all nodes drained or paused", sized(2).availability("n1", Node.Availability.DRAIN)
-                        .availability("n2", Node.Availability.PAUSE).scale(1), Trouble.NODES_NOT_IN_USE, "web.1",
+                        .availability("n2", Node.Availability.PAUSE).scale(1), ProblemKind.NODES_NOT_IN_USE, "web.1",
                         "no suitable node (2 nodes not available for new tasks): n1 is drained; n2 is paused",
                         "n1: drained",
                         "mure node update --availability active n2"),
                 new Planted("engine without a cgroup controller", describe(sized(1), "n1",
                         agent -> agent.addUnsupported("resources.limits.nano_cpus")).update(limited(CPU, 0)).scale(1),
-                        Trouble.NOT_SUPPORTED, "web.1", "no suitable node (not supported by the runtime of 1 node)",
+                        ProblemKind.NOT_SUPPORTED, "web.1", "no suitable node (not supported by the runtime of 1 node)",
                         "n1: can't be done: resources.limits.nano_cpus", RUN + "--limit-cpu 0 web"),
                 new Planted("agent too old for the spec", describe(sized(1), "n1", agent -> agent.setFeatureLevel(1)
                         .setMureVersion("0.9")).update(spec -> {
                             spec.getContainerBuilder().setReadOnly(true);
                             return spec;
-                        }).scale(1), Trouble.OLDER_AGENT, "web.1", "no suitable node (1 node runs an older agent)",
+                        }).scale(1), ProblemKind.OLDER_AGENT, "web.1", "no suitable node (1 node runs an older agent)",
                         "n1: its agent is older: Mure 0.9", "systemctl restart mure-agent"),
                 new Planted("no node has networks", Scenario.nodes(2).membership("n1", NetworkMembership.newBuilder()
                         .setTrouble("the agent does not run as root")).network("shop", "10.80.0.0/18").create("v1", 0)
-                        .attach("shop").scale(1), Trouble.NO_NETWORKS, "web.1",
+                        .attach("shop").scale(1), ProblemKind.NO_NETWORKS, "web.1",
                         "no suitable node (2 nodes take no part in its networks): n1: no networks: the agent does not",
                         "n2: no networks: its agent is older or knows of none", "systemctl restart mure-agent"),
                 new Planted("a network hides what the machine reaches",
@@ -141,35 +141,35 @@ class PlantedProblemsTest {
                                 .setPublicKey(ByteString.copyFromUtf8("key"))
                                 .addRanges(MachineRange.newBuilder().setInterface("eth0").setSubnet("10.80.4.0/22")))
                                 .network("shop", "10.80.0.0/18").create("v1", 0).attach("shop").scale(1),
-                        Trouble.NO_NETWORKS, "web.1", "no suitable node (1 node takes no part in its networks)",
+                        ProblemKind.NO_NETWORKS, "web.1", "no suitable node (1 node takes no part in its networks)",
                         "n1: network shop overlaps 10.80.4.0/22 (eth0)", "mure network create NAME"),
                 new Planted("a network too small for its tasks",
                         Scenario.nodes(1).joinsNetworks("n1").network("shop", "10.80.0.0/26").create("v1", 0)
                                 .attach("shop").scale(7),
-                        Trouble.NO_ADDRESS, "web.5",
+                        ProblemKind.NO_ADDRESS, "web.5",
                         "no suitable node (no address left in its networks on 1 node)",
                         "n1: network shop has no address left", "mure network create --subnet RANGE NAME"),
-                new Planted("no node at all", Scenario.nodes(0).create("v1", 1), Trouble.NO_NODES, "web.1",
+                new Planted("no node at all", Scenario.nodes(0).create("v1", 1), ProblemKind.NO_NODES, "web.1",
                         "no suitable node", "",
                         "mure swarm join-token worker"),
                 new Planted("a global service without a node",
                         sized(1).availability("n1", Node.Availability.PAUSE).remove()
                                 .settle().createGlobal("v1"),
-                        Trouble.NODES_NOT_IN_USE, "web",
+                        ProblemKind.NODES_NOT_IN_USE, "web",
                         "no task: no node that could have it takes new tasks", "",
                         "mure node update --availability active n1"),
                 new Planted("its data is on a node that is down", stored().nodeDown("n1").settleFor(1_000),
-                        Trouble.DATA_ELSEWHERE,
+                        ProblemKind.DATA_ELSEWHERE,
                         "web.1", "its data (data) is on n1, down since", "", "systemctl start mure-agent"),
                 new Planted("its data went with a node that was removed",
-                        stored().nodeDown("n1").removeNode("n1").settleFor(1_000), Trouble.DATA_ELSEWHERE,
+                        stored().nodeDown("n1").removeNode("n1").settleFor(1_000), ProblemKind.DATA_ELSEWHERE,
                         "web.1", "its data (data) is on n1, which was removed", "", "mure volume release data"),
                 new Planted("its data is on a node that left",
                         stored().commit(Mutation.newBuilder().setLeaveNode("n1")).settleFor(1_000),
-                        Trouble.DATA_ELSEWHERE,
+                        ProblemKind.DATA_ELSEWHERE,
                         "web.1", "its data (data) is on n1, which left the cluster", "", "mure volume release data"),
                 new Planted("its data is not where its constraints lead",
-                        stored().update(only("node.id==n2")).settleFor(1_000), Trouble.DATA_ELSEWHERE,
+                        stored().update(only("node.id==n2")).settleFor(1_000), ProblemKind.DATA_ELSEWHERE,
                         "web.1", "its data (data) is on n1, and its constraints lead elsewhere", "",
                         "mure volume release data"),
                 new Planted("its data is on a node that has the name of another",
@@ -178,28 +178,28 @@ class PlantedProblemsTest {
                                 .commit(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("n1")
                                         .setAvailability(Node.Availability.DRAIN)))
                                 .settleFor(10_000),
-                        Trouble.DATA_ELSEWHERE, "web.1", "its data (data) is on n1, which is drained", "",
+                        ProblemKind.DATA_ELSEWHERE, "web.1", "its data (data) is on n1, which is drained", "",
                         "mure node update --availability active n1"),
                 // ---- not prepared or started
                 new Planted("no such image", failing(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE,
-                        "No such image: web:9 (pull failed: manifest unknown)"), Trouble.IMAGE_MISSING, "web.1",
+                        "No such image: web:9 (pull failed: manifest unknown)"), ProblemKind.IMAGE_MISSING, "web.1",
                         "No such image: web:9", "tried on n1", RUN + "--image IMAGE web"),
                 new Planted("no login for the registry", failing(TaskState.TASK_STATE_REJECTED,
                         FailureKind.FAILURE_KIND_IMAGE,
                         "no login for registry r.example:5000, which wants one for r.example:5000/web:1: run 'docker login …'"),
-                        Trouble.REGISTRY_LOGIN_MISSING, "web.1", "no login for registry r.example:5000", "",
+                        ProblemKind.REGISTRY_LOGIN_MISSING, "web.1", "no login for registry r.example:5000", "",
                         "docker login r.example:5000 && " + RUN + "--with-registry-auth web"),
                 new Planted("wrong password", failing(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE,
                         "registry r.example:5000 refuses r.example:5000/web:1 to the user ann (unauthorized): run …"),
-                        Trouble.REGISTRY_LOGIN_REFUSED, "web.1", "registry r.example:5000 refuses", "",
+                        ProblemKind.REGISTRY_LOGIN_REFUSED, "web.1", "registry r.example:5000 refuses", "",
                         "docker login r.example:5000 && " + RUN + "--with-registry-auth web"),
                 new Planted("a registry that counts requests", failing(TaskState.TASK_STATE_PREPARING,
                         FailureKind.FAILURE_KIND_NONE,
                         "registry r.example:5000 is busy (toomanyrequests: slow down); it is asked again within a minute"),
-                        Trouble.REGISTRY_BUSY, "web.1", "registry r.example:5000 is busy", "", ""),
+                        ProblemKind.REGISTRY_BUSY, "web.1", "registry r.example:5000 is busy", "", ""),
                 new Planted("a registry that does not answer", failing(TaskState.TASK_STATE_PREPARING,
                         FailureKind.FAILURE_KIND_NONE, "registry r.example:5000 does not answer"),
-                        Trouble.REGISTRY_UNREACHABLE, "web.1", "registry r.example:5000 does not answer", "",
+                        ProblemKind.REGISTRY_UNREACHABLE, "web.1", "registry r.example:5000 does not answer", "",
                         "docker pull r.example:5000/web:1"),
                 new Planted("a registry without TLS", crashing(sized(1).update(spec -> {
                     spec.getContainerBuilder().setImage("r.example:5000/web:1");
@@ -207,112 +207,112 @@ class PlantedProblemsTest {
                 }).scale(1), 3, TaskStatus.newBuilder().setState(TaskState.TASK_STATE_REJECTED)
                         .setError(
                                 "Get \"https://r.example:5000/v2/\": http: server gave HTTP response to HTTPS client")),
-                        Trouble.REGISTRY_WITHOUT_TLS, "web.1", "to HTTPS client; 3 attempts in a row", "",
+                        ProblemKind.REGISTRY_WITHOUT_TLS, "web.1", "to HTTPS client; 3 attempts in a row", "",
                         "systemctl reload docker"),
                 new Planted("a registry with a private authority", failing(TaskState.TASK_STATE_REJECTED,
                         FailureKind.FAILURE_KIND_INFRASTRUCTURE,
                         "Get \"https://r.example:5000/v2/\": x509: certificate signed by unknown authority"),
-                        Trouble.REGISTRY_UNTRUSTED, "web.1", "unknown authority", "",
+                        ProblemKind.REGISTRY_UNTRUSTED, "web.1", "unknown authority", "",
                         "install -D -m 644 FILE /etc/docker/certs.d/r.example:5000/ca.crt"),
                 new Planted("/dev/shm is full", crashing(sized(1).scale(1), 1,
                         exited().addLastOutput("dd: error writing '/dev/shm/x': No space left on device")),
-                        Trouble.SHM_FULL, "web.1", "non-zero exit (1)", "", RUN + "--shm-size 128MiB web"),
+                        ProblemKind.SHM_FULL, "web.1", "non-zero exit (1)", "", RUN + "--shm-size 128MiB web"),
                 new Planted("a larger /dev/shm is full", crashing(sized(1).update(spec -> {
                     SharedMemory.resize(spec.getContainerBuilder(), GIB);
                     return spec;
                 }).scale(1), 1, exited().addLastOutput("ERROR:  could not resize shared memory segment"
                         + " \"/PostgreSQL.1\" to 4096 bytes: No space left on device")),
-                        Trouble.SHM_FULL, "web.1", "non-zero exit (1)", "", RUN + "--shm-size 2GiB web"),
+                        ProblemKind.SHM_FULL, "web.1", "non-zero exit (1)", "", RUN + "--shm-size 2GiB web"),
                 new Planted("command not found in the image", failing(TaskState.TASK_STATE_FAILED,
                         FailureKind.FAILURE_KIND_APPLICATION,
                         "starting container failed: exec: \"serve\": executable file not found in $PATH"),
-                        Trouble.COMMAND_MISSING, "web.1", "starting container failed: exec: \"serve\"", "",
+                        ProblemKind.COMMAND_MISSING, "web.1", "starting container failed: exec: \"serve\"", "",
                         RUN + "--entrypoint COMMAND web"),
                 new Planted("a folder to mount is missing", failing(TaskState.TASK_STATE_REJECTED,
                         FailureKind.FAILURE_KIND_INFRASTRUCTURE,
                         "invalid mount config for type \"bind\": bind source path does not exist: /srv/web"),
-                        Trouble.MOUNT_REFUSED, "web.1", "invalid mount config", "", "mkdir -p /srv/web"),
+                        ProblemKind.MOUNT_REFUSED, "web.1", "invalid mount config", "", "mkdir -p /srv/web"),
                 new Planted("a volume is there with other options", refused(VolumeDriver.newBuilder()
                         .addOptions(Label.newBuilder().setKey("o").setValue("addr=b,rw")).build(),
                         "volume data is there with o=addr=a,rw, not o=addr=b,rw: give the new one another name"),
-                        Trouble.VOLUME_DIFFERS, "web.1", "volume data is there with o=addr=a,rw", "",
+                        ProblemKind.VOLUME_DIFFERS, "web.1", "volume data is there with o=addr=a,rw", "",
                         RUN + "--mount-rm /data --mount-add 'type=volume,source=data-2,target=/data,"
                                 + "\"volume-opt=o=addr=b,rw\"' web"),
                 new Planted("a secret is missing",
                         failing(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_APPLICATION,
                                 "secret db was removed"),
-                        Trouble.FILE_MISSING, "web.1", "secret db was removed", "",
+                        ProblemKind.FILE_MISSING, "web.1", "secret db was removed", "",
                         "mure secret create db FILE && " + RUN + "--secret-rm db --secret-add db web"),
                 new Planted("disk full", failing(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE,
-                        "write /var/lib/docker/x: no space left on device"), Trouble.DISK_FULL, "web.1",
+                        "write /var/lib/docker/x: no space left on device"), ProblemKind.DISK_FULL, "web.1",
                         "write /var/lib/docker/x: no space left", "", "docker image prune --all"),
                 new Planted("a program outside of the cluster has the port", failing(TaskState.TASK_STATE_FAILED,
                         FailureKind.FAILURE_KIND_INFRASTRUCTURE,
                         "driver failed: Bind for 0.0.0.0:80 failed: port is already"
                                 + " allocated"),
-                        Trouble.PORT_TAKEN_BY_OTHERS, "web.1", "driver failed", "",
+                        ProblemKind.PORT_TAKEN_BY_OTHERS, "web.1", "driver failed", "",
                         RUN + "--publish-rm 80/tcp --publish-add mode=host,target=80,published=8001,protocol=tcp web"),
                 new Planted("a program outside of the cluster has a port of every node", describe(
                         sized(2).publish(8080).scale(2).settle(), "n2",
                         agent -> agent.addClosedPorts(ClosedPort.newBuilder().setProtocol(PortConfig.Protocol.TCP)
                                 .setNumber(8080).setReason("python3 (process 4711) has it"))),
-                        Trouble.PORT_TAKEN_BY_OTHERS, "web",
+                        ProblemKind.PORT_TAKEN_BY_OTHERS, "web",
                         "port 8080 does not answer on n2: python3 (process 4711) has it", "",
                         RUN + "--publish-rm published=8080,target=80,protocol=tcp"
                                 + " --publish-add published=8081,target=80,protocol=tcp web"),
                 // ---- ended
                 new Planted("a program that exits at once", failing(TaskState.TASK_STATE_FAILED,
-                        FailureKind.FAILURE_KIND_APPLICATION, "task: non-zero exit (1)"), Trouble.PROGRAM_ENDED,
+                        FailureKind.FAILURE_KIND_APPLICATION, "task: non-zero exit (1)"), ProblemKind.PROGRAM_ENDED,
                         "web.1",
                         "task: non-zero exit (1)", "tried on n1", RUN + "--image IMAGE web"),
                 new Planted("a bad health check",
                         failing(TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                                 "task: unhealthy container: connection refused"),
-                        Trouble.UNHEALTHY, "web.1",
+                        ProblemKind.UNHEALTHY, "web.1",
                         "task: unhealthy container: connection refused", "", RUN + "--health-start-period 1m web"),
                 new Planted("killed for want of memory",
                         failing(TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                                 "task: non-zero exit (137): out of memory"),
-                        Trouble.OUT_OF_MEMORY, "web.1",
+                        ProblemKind.OUT_OF_MEMORY, "web.1",
                         "task: non-zero exit (137): out of memory", "its limit is 64MiB",
                         RUN + "--limit-memory 128MiB web"),
                 new Planted("killed, nobody says why",
                         failing(TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                                 "task: non-zero exit (137)"),
-                        Trouble.PROGRAM_KILLED, "web.1", "task: non-zero exit (137)",
+                        ProblemKind.PROGRAM_KILLED, "web.1", "task: non-zero exit (137)",
                         "exit code 137 is SIGKILL", "journalctl -k | grep -i 'out of memory'"),
                 new Planted("a helper was killed for want of memory, the program ended later",
                         failing(TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                                 "task: non-zero exit (5): one of its processes was killed for want of memory"),
-                        Trouble.PROGRAM_ENDED, "web.1",
+                        ProblemKind.PROGRAM_ENDED, "web.1",
                         "task: non-zero exit (5): one of its processes was killed for want of memory", "",
                         RUN + "--image IMAGE web"),
                 new Planted("restart attempts used up", crashing(Scenario.nodes(1).create("v1", 1,
-                        restart -> restart.setMaxAttempts(2)), 3), Trouble.NOT_RESTARTED, "web.1",
+                        restart -> restart.setMaxAttempts(2)), 3), ProblemKind.NOT_RESTARTED, "web.1",
                         "task: non-zero exit (1); not started again: restart-max-attempts 2 is used up",
                         "tried on n1 (3 times)",
                         RUN + "--force web"),
                 new Planted("back-off pause under way", crashing(Scenario.nodes(1).create("v1", 1), 3),
-                        Trouble.PROGRAM_ENDED,
+                        ProblemKind.PROGRAM_ENDED,
                         "web.1", "task: non-zero exit (1); crash loop: 3 restarts in a row", "tried on n1 (3 times)",
                         RUN + "--image IMAGE web"),
                 new Planted("a start that takes long", Scenario.nodes(1).create("hang", 1).settleFor(45_000),
-                        Trouble.START_SLOW,
+                        ProblemKind.START_SLOW,
                         "web.1", "starting on n1 for 45s", "", "journalctl -u mure-agent"),
                 // ---- nodes
                 new Planted("node gone, its tasks run elsewhere",
                         Scenario.nodes(2).create("v1", 2).settle().nodeDown("n1")
                                 .settleFor(6_000),
-                        Trouble.NODE_DOWN, "n1", "down since 2023-11-14", "", "systemctl start mure-agent"),
+                        ProblemKind.NODE_DOWN, "n1", "down since 2023-11-14", "", "systemctl start mure-agent"),
                 new Planted("engine dead", Scenario.nodes(2).create("v1", 1).settle().commit(Mutation.newBuilder()
                         .setSetNodeState(SetNodeState.newBuilder().setNodeId("n2").setState(NodeState.NODE_STATE_READY)
                                 .setMessage("the container engine is in trouble: it does not answer"))),
-                        Trouble.ENGINE_TROUBLE, "n2", "the container engine is in trouble: it does not answer", "",
+                        ProblemKind.ENGINE_TROUBLE, "n2", "the container engine is in trouble: it does not answer", "",
                         "systemctl start docker"),
                 new Planted("a drain that the budget holds up",
                         crashingOn(Scenario.nodes(3).create("v1", 3).settleFor(6_000)
                                 .maxUnavailable(1)).availability("n1", Node.Availability.DRAIN).settle(),
-                        Trouble.NODE_DRAINING, "n1",
+                        ProblemKind.NODE_DRAINING, "n1",
                         "drained, and 1 task is still there",
                         "max-unavailable allows no further task of its service to stop while web.",
                         RUN + "--image IMAGE web"),
@@ -320,44 +320,44 @@ class PlantedProblemsTest {
                         meshed(membership -> membership.addRanges(
                                 MachineRange.newBuilder().setInterface("vpn0").setSubnet("10.80.0.0/20")
                                         .setInFront(true))),
-                        Trouble.NETWORK_CUT_OFF, "n1",
+                        ProblemKind.NETWORK_CUT_OFF, "n1",
                         "10.80.0.0/20 (vpn0) takes what is meant for other nodes in network shop", "",
                         "mure network create NAME"),
                 new Planted("a VPN that takes everything",
                         meshed(membership -> membership.addRanges(
                                 MachineRange.newBuilder().setInterface("vpn0").setSubnet("0.0.0.0/0")
                                         .setInFront(true))),
-                        Trouble.NETWORK_CUT_OFF, "n1", "0.0.0.0/0 (vpn0) takes what is meant for other nodes", "",
+                        ProblemKind.NETWORK_CUT_OFF, "n1", "0.0.0.0/0 (vpn0) takes what is meant for other nodes", "",
                         "ip rule add priority 100 lookup main suppress_prefixlength 0"),
                 new Planted("a network that an older engine made",
                         meshed(membership -> membership.addOutdatedNetworkIds("id-of-shop")),
-                        Trouble.NETWORK_OUTDATED, "n1", "network shop has to be made anew", "in it: web.1",
+                        ProblemKind.NETWORK_OUTDATED, "n1", "network shop has to be made anew", "in it: web.1",
                         "mure node update --availability drain n1"),
                 // ---- updates
                 new Planted("paused canary", updated(policy -> policy.setCanary(Share.newBuilder().setCount(1)), "v2"),
-                        Trouble.CANARY_WAITS, "web", "canary: the first slots are done", "",
+                        ProblemKind.CANARY_WAITS, "web", "canary: the first slots are done", "",
                         "mure rollout promote web"),
                 new Planted("stage waiting",
                         updated(policy -> policy.addPauseAfter(Share.newBuilder().setCount(2)), "v2"),
-                        Trouble.STAGE_WAITS, "web", "stage: 2 slots are done", "", "mure rollout resume web"),
-                new Planted("update paused after failures", updated(policy -> policy, "crash"), Trouble.UPDATE_FAILED,
+                        ProblemKind.STAGE_WAITS, "web", "stage: 2 slots are done", "", "mure rollout resume web"),
+                new Planted("update paused after failures", updated(policy -> policy, "crash"), ProblemKind.UPDATE_FAILED,
                         "web",
                         "paused: web.1 failed on node n1", "failed on n1", "mure service rollback web"),
                 new Planted("rolled back",
                         updated(policy -> policy.setFailureAction(UpdateConfig.FailureAction.ROLLBACK), "crash"),
-                        Trouble.ROLLED_BACK, "web", "rolled back to revision 1", "failed on n1",
+                        ProblemKind.ROLLED_BACK, "web", "rolled back to revision 1", "failed on n1",
                         RUN + "--image IMAGE web"),
                 // ---- the end
                 new Planted("a removed service whose task does not end",
                         Scenario.nodes(1).create("v1", 1).settle().remove()
                                 .pass(30_000),
-                        Trouble.REMOVAL_HELD_UP, "web", "removed, and 1 task has not ended yet",
+                        ProblemKind.REMOVAL_HELD_UP, "web", "removed, and 1 task has not ended yet",
                         "web.1 on n1: is stopping", "journalctl -u mure-agent"))
                 .map(planted -> DynamicTest.dynamicTest(planted.what, () -> explained(planted)));
     }
 
     private static void explained(Planted planted) {
-        List<Explanation> all = all(planted.made, ManagersSeen.ALL);
+        List<Explanation> all = all(planted.made, ManagerObservations.ALL);
         Explanation found = all.stream()
                 .filter(one -> one.getCause().equals(planted.cause.code()) && one.getName().equals(planted.name))
                 .findFirst()
@@ -368,7 +368,7 @@ class PlantedProblemsTest {
         assertThat(found.getCommand()).isEqualTo(planted.command);
     }
 
-    private static List<Explanation> all(Scenario made, ManagersSeen managers) {
+    private static List<Explanation> all(Scenario made, ManagerObservations managers) {
         return new Explanations(made.state(), made.now(), managers).all();
     }
 
@@ -522,21 +522,21 @@ class PlantedProblemsTest {
         Scenario failed = fail(web, web.newest(1), TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                 "task: unhealthy container: no peers");
 
-        assertThat(all(failed, ManagersSeen.ALL).getFirst().getStep())
+        assertThat(all(failed, ManagerObservations.ALL).getFirst().getStep())
                 .contains("have them call web.1, web.2 and so on: web and tasks.web lead to healthy tasks only");
     }
 
     @Test
     void whereAllIsWellNothingIsSaid() {
-        assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagersSeen.ALL)).isEmpty();
+        assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagerObservations.ALL)).isEmpty();
         assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000).availability("n1", Node.Availability.DRAIN)
-                .settleFor(30_000), ManagersSeen.ALL)).as("an empty node that is drained is as wanted").isEmpty();
+                .settleFor(30_000), ManagerObservations.ALL)).as("an empty node that is drained is as wanted").isEmpty();
     }
 
     @Test
     void whoAsksForOneNodeHearsThatItIsDrained() {
         Scenario web = Scenario.nodes(2).availability("n1", Node.Availability.DRAIN);
-        Explanation drained = new Explanations(web.state(), web.now(), ManagersSeen.ALL)
+        Explanation drained = new Explanations(web.state(), web.now(), ManagerObservations.ALL)
                 .of(web.state().node("n1").orElseThrow()).getFirst();
         assertThat(drained.getSummary()).isEqualTo("drained");
         assertThat(drained.getCommand()).isEqualTo("mure node update --availability active n1");
@@ -545,20 +545,20 @@ class PlantedProblemsTest {
     @Test
     void everyCauseIsInTheManual() throws IOException {
         String manual = Files.readString(Path.of("../docs/troubleshooting.md"));
-        assertThat(Trouble.values()).allSatisfy(trouble -> assertThat(manual).contains('`' + trouble.code() + '`'));
+        assertThat(ProblemKind.values()).allSatisfy(trouble -> assertThat(manual).contains('`' + trouble.code() + '`'));
     }
 
     @Test
     void managersThatDoNotAnswerComeFirst() {
         Scenario web = Scenario.nodes(2).create("v1", 1).settle();
         Instant since = Instant.parse("2026-11-23T02:49:24Z");
-        assertThat(all(web, new ManagersSeen(Optional.of("2 of 3 managers are unreachable: m2, m3"), Optional.of(since),
+        assertThat(all(web, new ManagerObservations(Optional.of("2 of 3 managers are unreachable: m2, m3"), Optional.of(since),
                 Map.of(), Optional.empty())).getFirst().getCause()).isEqualTo("quorum-lost");
-        assertThat(all(web, new ManagersSeen(Optional.empty(), Optional.of(since), Map.of(),
+        assertThat(all(web, new ManagerObservations(Optional.empty(), Optional.of(since), Map.of(),
                 Optional.empty())).getFirst().getSummary())
                 .isEqualTo("no manager leads since 2026-11-23T02:49:24Z");
         Explanation silent =
-                all(web, new ManagersSeen(Optional.empty(), Optional.empty(), Map.of("n2", since),
+                all(web, new ManagerObservations(Optional.empty(), Optional.empty(), Map.of("n2", since),
                         Optional.empty())).getFirst();
         assertThat(silent.getName()).isEqualTo("n2");
         assertThat(silent.getCommand()).isEqualTo("systemctl start mure-manager");
@@ -566,7 +566,7 @@ class PlantedProblemsTest {
 
     @Test
     void aRootThatIsNotGoodNowIsToBeReplaced() {
-        Explanation root = all(Scenario.nodes(1).create("v1", 1).settle(), new ManagersSeen(Optional.empty(),
+        Explanation root = all(Scenario.nodes(1).create("v1", 1).settle(), new ManagerObservations(Optional.empty(),
                 Optional.empty(), Map.of(), Optional.of("1970-01-02 to 1989-12-27"))).getFirst();
         assertThat(root.getCause()).isEqualTo("root-out-of-time");
         assertThat(root.getSummary()).contains("is good from 1970-01-02 to 1989-12-27 and not now");
@@ -583,7 +583,7 @@ class PlantedProblemsTest {
         }
         web.settleFor(31_000);
         assertThat(web.newest(1).getNodeId()).isNotEqualTo(node);
-        Explanation avoided = all(web, ManagersSeen.ALL).getFirst();
+        Explanation avoided = all(web, ManagerObservations.ALL).getFirst();
         assertThat(avoided.getCause()).isEqualTo("node-avoided");
         assertThat(avoided.getName()).isEqualTo(node);
         assertThat(avoided.getLastOutputList()).containsExactly("last words");
@@ -592,7 +592,7 @@ class PlantedProblemsTest {
     @Test
     void slotsWithOneTroubleAreToldTogetherAndThePauseIsCounted() {
         Scenario web = Scenario.nodes(1).create("bad", 3).settle().pass(1_000);
-        List<Explanation> all = all(web, ManagersSeen.ALL);
+        List<Explanation> all = all(web, ManagerObservations.ALL);
         assertThat(all).hasSize(1);
         assertThat(all.getFirst().getOthersList()).containsExactly("web.2", "web.3");
         assertThat(Durations.toSeconds(all.getFirst().getNextTry())).isEqualTo(4);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagersSeen;
+import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.v1.Node;
 import dev.mure.v1.Placement;
@@ -49,7 +49,7 @@ class JobPlacementTest {
     @ValueSource(booleans = {false, true})
     void finishesOnADrainedNodeAndTheDrainSaysSo(boolean global) {
         Scenario job = running(global).availability("n1", Node.Availability.DRAIN);
-        assertThat(new Explanations(job.state(), job.now(), ManagersSeen.ALL).of(job.state().node("n1").orElseThrow()))
+        assertThat(new Explanations(job.state(), job.now(), ManagerObservations.ALL).of(job.state().node("n1").orElseThrow()))
                 .anySatisfy(drain -> assertThat(drain.getDetailsList()).singleElement().asString()
                         .endsWith(": is a running job: the drain waits for it to finish"));
         assertFinishesOnce(job);

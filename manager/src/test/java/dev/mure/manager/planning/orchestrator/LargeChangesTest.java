@@ -7,7 +7,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -86,7 +86,7 @@ class LargeChangesTest {
     void areMadeInSteps(String name, Scenario before, Function<ClusterState, List<Mutation>> change, String tasks) {
         AtomicInteger ids = new AtomicInteger();
         PlanningRound round = new PlanningRound(Planners.inOrder(() -> "new" + ids.incrementAndGet(), SHARE));
-        Applied applied = apply(before.state(), change.apply(before.state()));
+        ApplyResult applied = apply(before.state(), change.apply(before.state()));
         ClusterState state = applied.state();
         Changes changes = Changes.between(before.state(), applied.delta(), state);
         List<String> seen = new ArrayList<>();
@@ -108,7 +108,7 @@ class LargeChangesTest {
         return nodes.size() + "/" + nodes.stream().filter(node -> !node.isEmpty()).count();
     }
 
-    private static Applied apply(ClusterState state, List<Mutation> mutations) {
+    private static ApplyResult apply(ClusterState state, List<Mutation> mutations) {
         return Applier.applyAhead(state,
                 Transaction.newBuilder().setClockMillis(state.clockMillis()).addAllMutations(mutations).build());
     }

@@ -202,7 +202,7 @@ class RestartPlannerTest {
     }
 
     /** A folder of one node, and a constraint that keeps the service there. */
-    private static Scenario boundWithAFolder() {
+    private static Scenario boundWithADirectory() {
         return Scenario.nodes(2).create("db:1", 0).update(spec -> {
             spec.getPlacementBuilder().addConstraints("node.id==n2");
             spec.getContainerBuilder()
@@ -214,7 +214,7 @@ class RestartPlannerTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void whatIsBoundToItsNodeByAConstraintGoesOnThere(boolean newLeader) {
-        Scenario web = boundWithAFolder();
+        Scenario web = boundWithADirectory();
         Task running = web.newest(1);
         web.nodeDown("n2").settleFor(20_000);
         assertThat(web.slot(1)).isEqualTo("db:1 running/running, db:1 ready/pending");
@@ -224,8 +224,8 @@ class RestartPlannerTest {
     }
 
     @Test
-    void anUpdateMeanwhileStartsOnTheSameFolderWhenTheOldTaskHasEnded() {
-        Scenario web = boundWithAFolder().nodeDown("n2").update("db:2").settleFor(20_000);
+    void anUpdateMeanwhileStartsOnTheSameDirectoryWhenTheOldTaskHasEnded() {
+        Scenario web = boundWithADirectory().nodeDown("n2").update("db:2").settleFor(20_000);
         assertThat(web.slot(1)).isEqualTo("db:1 shutdown/running, db:2 ready/pending");
         web.nodeBack("n2");
         assertThat(web.newest(1).getDesired().getStartAfterStopOf()).isEqualTo(web.oldest(1).getId());

@@ -7,7 +7,7 @@ import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -73,7 +73,7 @@ class PlacementFiguresTest {
         for (int i = -SAMPLES; i < SAMPLES; i++) {
             Transaction transaction = Transaction.newBuilder().addMutations(cause.apply(Math.abs(i))).build();
             long begun = cpuNanos();
-            Applied next = Applier.applyAhead(state, transaction);
+            ApplyResult next = Applier.applyAhead(state, transaction);
             long between = cpuNanos();
             Plan plan = round.run(next.state(), Changes.between(state, next.delta(), next.state()), 0);
             long end = cpuNanos();
@@ -156,7 +156,7 @@ class PlacementFiguresTest {
     }
 
     private ClusterState commit(ClusterState state, List<Mutation> mutations) {
-        Applied applied =
+        ApplyResult applied =
                 Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(mutations).build());
         Plan plan = round.run(applied.state(), Changes.between(state, applied.delta(), applied.state()), 0);
         return Applier.applyAhead(applied.state(), Transaction.newBuilder().addAllMutations(plan.mutations()).build())

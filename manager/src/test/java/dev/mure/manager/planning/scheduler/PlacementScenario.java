@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.NewTask;
-import dev.mure.manager.planning.Outage;
+import dev.mure.manager.planning.OutageMessage;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FailureKind;
@@ -143,7 +143,7 @@ final class PlacementScenario {
                                 SetNodeState.newBuilder()
                                         .setNodeId(node)
                                         .setState(NodeState.NODE_STATE_DOWN)
-                                        .setMessage(Outage.message(Instant.EPOCH, 5_000))));
+                                        .setMessage(OutageMessage.message(Instant.EPOCH, 5_000))));
     }
 
     // ---- what happens to nodes
@@ -297,7 +297,7 @@ final class PlacementScenario {
     }
 
     private Changes apply(List<Mutation> mutations) {
-        Applied applied =
+        ApplyResult applied =
                 Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(mutations).build());
         Changes changes = Changes.between(state, applied.delta(), applied.state());
         state = applied.state();
@@ -334,6 +334,6 @@ final class PlacementScenario {
     Optional<String> missingBeside(String task) {
         Task old = state.task(task).orElseThrow();
         Service service = state.service(old.getServiceId()).orElseThrow();
-        return ClusterRoom.missingBeside(state, service, state.currentRevision(service).orElseThrow(), old);
+        return ClusterCapacity.missingBeside(state, service, state.currentRevision(service).orElseThrow(), old);
     }
 }

@@ -3,7 +3,7 @@ package dev.mure.manager.planning.scheduler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.v1.DiscreteResource;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.NamedResource;
@@ -94,7 +94,7 @@ class SharedPlacesTest {
                 .settleFor(6_000);
         assertThat(List.of(web.newest(1), web.newest(2))).flatExtracting(Task::getGenericResourcesList)
                 .containsExactlyInAnyOrder(gpu("A"), gpu("B"));
-        assertThat(FilledSpec.of(web.state(), web.newest(1)).getContainer().getEnvList())
+        assertThat(ExpandedSpec.of(web.state(), web.newest(1)).getContainer().getEnvList())
                 .containsAnyOf("DOCKER_RESOURCE_GPU=A", "DOCKER_RESOURCE_GPU=B");
         assertThat(web.newest(3).getStatus().getError())
                 .isEqualTo("no suitable node (insufficient resources on 1 node): needs 1 gpu");
@@ -111,7 +111,7 @@ class SharedPlacesTest {
                 .setDiscreteResourceSpec(DiscreteResource.newBuilder().setKind("gpu").setValue(5)).build())
                 .create("v1", 0).update(gpus(2)).scale(3).settle();
         assertThat(web.running("v1")).isEqualTo(2);
-        assertThat(FilledSpec.of(web.state(), web.newest(1)).getContainer().getEnvList())
+        assertThat(ExpandedSpec.of(web.state(), web.newest(1)).getContainer().getEnvList())
                 .contains("DOCKER_RESOURCE_GPU=2");
     }
 }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagersSeen;
+import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.explain.RolloutViews;
-import dev.mure.manager.planning.explain.TaskTrouble;
+import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.GlobalMode;
@@ -80,7 +80,7 @@ class RemovalFenceTest {
     }
 
     private static Explanation explanation(Scenario cluster) {
-        return new Explanations(cluster.state(), cluster.now(), ManagersSeen.ALL).of(cluster.newest(1)).getFirst();
+        return new Explanations(cluster.state(), cluster.now(), ManagerObservations.ALL).of(cluster.newest(1)).getFirst();
     }
 
     @ParameterizedTest
@@ -103,7 +103,7 @@ class RemovalFenceTest {
         assertThat(explanation(cluster).getCause()).isEqualTo("data-in-use");
         assertThat(explanation(cluster).getSummary()).isEqualTo(WAITS);
         assertThat(explanation(cluster).getDetailsList()).containsExactly("old.1 on n1: is stopping");
-        assertThat(new TaskTrouble(cluster.state()).of(cluster.newest(1))).isEqualTo(WAITS);
+        assertThat(new TaskProblem(cluster.state()).of(cluster.newest(1))).isEqualTo(WAITS);
 
         assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/ready");
     }

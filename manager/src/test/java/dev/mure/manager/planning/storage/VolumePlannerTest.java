@@ -82,7 +82,7 @@ class VolumePlannerTest {
                 .addVolumes(NeighbourVolume.newBuilder().setName("data").setUser(
                         SlotKey.newBuilder().setServiceId(web.service().getId()).setSlot(1)))
                 .build();
-        return web.commit(FormerNodes.replaced(web.state(), heir, List.of(left), List.of("data", "unknown"))
+        return web.commit(PredecessorNodes.replaced(web.state(), heir, List.of(left), List.of("data", "unknown"))
                 .stream()
                 .map(Mutation::toBuilder)
                 .toArray(Mutation.Builder[]::new));
@@ -133,23 +133,23 @@ class VolumePlannerTest {
                 .settleFor(6_000);
         TaskSpec nothing = TaskSpec.getDefaultInstance();
         TaskSpec other = mounting("files", "type=" + type, "device=/b");
-        assertThat(VolumeOptions.conflict(web.state(), present, other))
+        assertThat(VolumeOptionConflicts.conflict(web.state(), present, other))
                 .contains("volume files is there with device=/a, not device=/b: give the new one another name");
-        assertThat(VolumeOptions.conflict(web.state(), nothing, other)).isPresent();
-        assertThat(VolumeOptions.conflict(web.state(), other, other)).as("it was so before").isEmpty();
-        assertThat(VolumeOptions.conflict(web.state(), nothing, mounting("files", "device=/a", "type=" + type)))
+        assertThat(VolumeOptionConflicts.conflict(web.state(), nothing, other)).isPresent();
+        assertThat(VolumeOptionConflicts.conflict(web.state(), other, other)).as("it was so before").isEmpty();
+        assertThat(VolumeOptionConflicts.conflict(web.state(), nothing, mounting("files", "device=/a", "type=" + type)))
                 .isEmpty();
-        assertThat(VolumeOptions.conflict(web.state(), nothing, mounting("files"))).as("takes what is there")
+        assertThat(VolumeOptionConflicts.conflict(web.state(), nothing, mounting("files"))).as("takes what is there")
                 .isEmpty();
-        assertThat(VolumeOptions.conflict(web.state(), nothing, mounting("files-2", "device=/b"))).isEmpty();
+        assertThat(VolumeOptionConflicts.conflict(web.state(), nothing, mounting("files-2", "device=/b"))).isEmpty();
     }
 
     @Test
     void nodesThatShareAMachineKeepWhatIsTheirs() {
         Scenario web = database(2, 1);
         List<Neighbour> beside = List.of(Neighbour.newBuilder().setNodeId("n1").build());
-        assertThat(FormerNodes.replaced(web.state(), "n2", beside, List.of("data"))).isEmpty();
-        assertThat(FormerNodes.over(web.state(), beside)).isEmpty();
+        assertThat(PredecessorNodes.replaced(web.state(), "n2", beside, List.of("data"))).isEmpty();
+        assertThat(PredecessorNodes.over(web.state(), beside)).isEmpty();
     }
 
     @Test
@@ -218,7 +218,7 @@ class VolumePlannerTest {
 
     @ParameterizedTest
     @CsvSource({"false, two tasks would write to its folder", "true, ''"})
-    void autoDoesNotRunTwoTasksOnOneFolderEither(boolean readOnly, String reason) {
+    void autoDoesNotRunTwoTasksOnOneDirectoryEither(boolean readOnly, String reason) {
         Scenario web = Scenario.nodes(1).create("db:1", 0).update(spec -> {
             spec.getContainerBuilder()
                     .addMounts(Mount.newBuilder().setType(Mount.Type.BIND).setSource("/srv").setReadOnly(readOnly));
@@ -252,7 +252,7 @@ class VolumePlannerTest {
     void onceReleasedItStartsElsewhereAndStaysThere() {
         Scenario web = database(3, 1).nodeDown("n1").settleFor(10_000);
         NamedObject volume = web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow();
-        web.put(VolumeNotes.with(volume, List.of(VolumeHolder.newBuilder().setNodeId("n1").build())))
+        web.put(VolumeRecords.with(volume, List.of(VolumeHolder.newBuilder().setNodeId("n1").build())))
                 .settleFor(10_000);
         assertThat(data(web)).isEqualTo("n1: n2:1");
         web.nodeBack("n1").settleFor(10_000).update("db:2").settleFor(10_000);

@@ -7,7 +7,7 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.RolloutViews;
-import dev.mure.manager.planning.explain.TaskTrouble;
+import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -142,8 +142,8 @@ class DelayedStopsTest {
     @Test
     void aNewLeaderContinuesTheDelay() {
         Scenario web = web(2).scale(1).settleFor(5_000).passWithoutLeader(8_000).leaderChange();
-        assertThat(new RouteSettlement().look(web.state(), _ -> 0, web.now())).isEmpty();
-        assertThat(new RouteSettlement().look(web.state(), _ -> 0, web.now() + 7_000).orElseThrow().getDelayedList())
+        assertThat(new RouteConvergence().look(web.state(), _ -> 0, web.now())).isEmpty();
+        assertThat(new RouteConvergence().look(web.state(), _ -> 0, web.now() + 7_000).orElseThrow().getDelayedList())
                 .isEmpty();
         assertThat(secondsServed(web)).isEqualTo(20);
     }
@@ -164,9 +164,9 @@ class DelayedStopsTest {
         Scenario web = web(2).scale(1).settleFor(1_000);
         Task task = leaving(web).getFirst();
         SettledRoutes stale = HeldStops.settled(web.state());
-        web.pass(19_000).commit(RouteSettlement.mutation(web.state(), stale, web.now()).toBuilder());
+        web.pass(19_000).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
         assertThat(HeldStops.isHeld(web.state(), task)).isFalse();
-        delay(web, 600).commit(RouteSettlement.mutation(web.state(), stale, web.now()).toBuilder());
+        delay(web, 600).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
         assertThat(HeldStops.isHeld(web.state(), task)).isFalse();
     }
 
@@ -217,7 +217,7 @@ class DelayedStopsTest {
         RolloutView view = new RolloutViews(web.state(), web.now()).of(web.service(), web.rollout());
         assertThat(view.getWaitingForList()).anySatisfy(line -> assertThat(line).startsWith("web." + old.getSlot()
                 + " keeps its old task serving on " + old.getNodeId() + ", shutdown-delay: 18s left"));
-        assertThat(new TaskTrouble(web.state()).of(old)).isEqualTo("keeps serving until its shutdown delay is over");
+        assertThat(new TaskProblem(web.state()).of(old)).isEqualTo("keeps serving until its shutdown delay is over");
     }
 
     @ParameterizedTest

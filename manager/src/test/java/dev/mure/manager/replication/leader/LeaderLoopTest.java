@@ -12,7 +12,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.replication.raft.CommitOutcome;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Batch;
@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(20)
 class LeaderLoopTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SHORT = Duration.ofMillis(50);
 
     /** A proposed batch and the outcome that a test gives it. */
@@ -63,7 +63,7 @@ class LeaderLoopTest {
         }
 
         @Override
-        public Decided<String> decide(ClusterState pending, long nowMillis) throws Refusal {
+        public DecisionResult<String> decide(ClusterState pending, long nowMillis) throws RejectedException {
             begun.countDown();
             Uninterruptibles.awaitUninterruptibly(goOn);
             return decision.decide(pending, nowMillis);
@@ -163,9 +163,9 @@ class LeaderLoopTest {
         lead();
         Future<String> _ = client(put("n1"));
         Proposed entry = proposed.take();
-        Future<Boolean> seen = client((pending, now) -> Decided.unchanged(pending.node("n1").isPresent()));
+        Future<Boolean> seen = client((pending, now) -> DecisionResult.unchanged(pending.node("n1").isPresent()));
         Future<Boolean> refused = client((pending, now) -> {
-            throw new Refusal(Refusal.Kind.ALREADY_EXISTS, "there is n1 already");
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "there is n1 already");
         });
         Future<String> later = client(put("n2"));
         Proposed next = proposed.take();
@@ -177,7 +177,7 @@ class LeaderLoopTest {
 
         assertThat(later.get()).isEqualTo("n2 at 2");
         assertThat(seen.get()).isTrue();
-        assertThatThrownBy(refused::get).cause().isInstanceOf(Refusal.class).hasMessage("there is n1 already");
+        assertThatThrownBy(refused::get).cause().isInstanceOf(RejectedException.class).hasMessage("there is n1 already");
     }
 
     @Test
@@ -186,8 +186,8 @@ class LeaderLoopTest {
         Future<String> failing = client((pending, now) -> {
             throw new IllegalStateException("a mistake");
         });
-        assertThatThrownBy(failing::get).cause().isInstanceOfSatisfying(Refusal.class,
-                refusal -> assertThat(refusal.kind()).isEqualTo(Refusal.Kind.MISTAKE));
+        assertThatThrownBy(failing::get).cause().isInstanceOfSatisfying(RejectedException.class,
+                refusal -> assertThat(refusal.kind()).isEqualTo(RejectedException.Kind.MISTAKE));
         Future<String> next = client(put("n1"));
         commit(proposed.take());
         assertThat(next.get()).isEqualTo("n1 at 1");
@@ -249,7 +249,7 @@ class LeaderLoopTest {
         Future<String> answer = client(put("n1"));
         Proposed entry = proposed.take();
 
-        Applied otherTerm = Applier.apply(applied, entry.batch(), entry.batch().getTerm() + 1);
+        ApplyResult otherTerm = Applier.apply(applied, entry.batch(), entry.batch().getTerm() + 1);
         entry.outcome().complete(new CommitOutcome.Applied(otherTerm.results(), 0));
 
         assertThatThrownBy(answer::get).cause().isInstanceOf(OutcomeUnknownException.class);
@@ -276,11 +276,11 @@ class LeaderLoopTest {
         Future<String> first = client(put("n1"));
         Proposed entry = proposed.take();
         Future<?> drained = clients.submit(() -> {
-            leadership.drain(PATIENCE);
+            leadership.drain(TIMEOUT);
             return true;
         });
-        await("it takes nothing more").atMost(PATIENCE).until(() -> !leadership.leading());
-        assertThatThrownBy(() -> leadership.commit(put("n2"), PATIENCE)).isInstanceOf(NotLeadingException.class);
+        await("it takes nothing more").atMost(TIMEOUT).until(() -> !leadership.leading());
+        assertThatThrownBy(() -> leadership.commit(put("n2"), TIMEOUT)).isInstanceOf(NotLeadingException.class);
         assertThat(drained.isDone()).isFalse();
 
         commit(entry);
@@ -325,7 +325,7 @@ class LeaderLoopTest {
         Future<?> slow = client(held);
         held.begun.await();
         leadership.end();
-        assertThatThrownBy(() -> slow.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)).cause()
+        assertThatThrownBy(() -> slow.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).cause()
                 .isInstanceOf(OutcomeUnknownException.class);
         held.goOn.countDown();
     }
@@ -333,17 +333,17 @@ class LeaderLoopTest {
     @Test
     void withoutATermNothingIsDecided() {
         assertThat(leadership.leading()).isFalse();
-        assertThatThrownBy(() -> leadership.commit(put("n1"), PATIENCE)).isInstanceOf(NotLeadingException.class);
+        assertThatThrownBy(() -> leadership.commit(put("n1"), TIMEOUT)).isInstanceOf(NotLeadingException.class);
     }
 
     @Test
     void aTooLargeRequestIsRefusedAndChangesNothing() throws Exception {
         lead();
-        Future<String> answer = client((pending, now) -> new Decided<>(
+        Future<String> answer = client((pending, now) -> new DecisionResult<>(
                 List.of(putNode("n1", "x".repeat(2 << 20))), Optional.empty(), "never"));
 
         assertThatThrownBy(answer::get).isInstanceOf(ExecutionException.class).cause()
-                .isInstanceOf(Refusal.class)
+                .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("make it smaller");
         assertThat(proposed).isEmpty();
     }
@@ -351,7 +351,7 @@ class LeaderLoopTest {
     @Test
     void aRequestIdGoesIntoTheStateWithItsAnswer() throws Exception {
         lead();
-        Future<String> answer = client((pending, now) -> new Decided<>(List.of(putNode("n1", "one")),
+        Future<String> answer = client((pending, now) -> new DecisionResult<>(List.of(putNode("n1", "one")),
                 Optional.of(RequestRecord.newBuilder().setId("r1").build()), "done"));
         commit(proposed.take());
 
@@ -371,17 +371,17 @@ class LeaderLoopTest {
     }
 
     private void commit(Proposed entry) {
-        Applied result = Applier.apply(applied, entry.batch(), entry.batch().getTerm());
+        ApplyResult result = Applier.apply(applied, entry.batch(), entry.batch().getTerm());
         applied = result.state();
         entry.outcome().complete(new CommitOutcome.Applied(result.results(), applied.index()));
     }
 
     private <R> Future<R> client(Decision<R> decision) {
-        return clients.submit(() -> leadership.commit(decision, PATIENCE));
+        return clients.submit(() -> leadership.commit(decision, TIMEOUT));
     }
 
     private static Decision<String> put(String node) {
-        return (pending, now) -> new Decided<>(List.of(putNode(node, node)), Optional.empty(),
+        return (pending, now) -> new DecisionResult<>(List.of(putNode(node, node)), Optional.empty(),
                 node + " at " + (pending.index() + 1));
     }
 

@@ -42,7 +42,7 @@ class StepFiguresTest {
     private static final int NODES = 100;
     private static final int TASKS = 20_000;
     private static final int TRIES = 8;
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @Test
     void nodesComeForThousandsThatWait() throws Exception {
@@ -81,7 +81,7 @@ class StepFiguresTest {
             }
             steps.longestNanos = 0;
             long begun = System.nanoTime();
-            boolean _ = leadership.commit((_, _) -> new Decided<>(request, Optional.empty(), true), PATIENCE);
+            boolean _ = leadership.commit((_, _) -> new DecisionResult<>(request, Optional.empty(), true), TIMEOUT);
             long longestWait = System.nanoTime() - begun;
             for (long placed = 0; placed < TASKS;) {
                 long asked = System.nanoTime();
@@ -96,8 +96,8 @@ class StepFiguresTest {
     }
 
     private static long placed(TermDecisions leadership) throws Exception {
-        return leadership.commit((pending, _) -> Decided.unchanged(
-                pending.nodes().stream().mapToLong(node -> pending.countOnNode(node.getId())).sum()), PATIENCE);
+        return leadership.commit((pending, _) -> DecisionResult.unchanged(
+                pending.nodes().stream().mapToLong(node -> pending.countOnNode(node.getId())).sum()), TIMEOUT);
     }
 
     /** The loop asks for the time when it begins to decide or to plan: what its thread did in between is one step. */

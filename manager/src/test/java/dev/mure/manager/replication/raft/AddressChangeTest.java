@@ -26,7 +26,7 @@ class AddressChangeTest {
             cluster.stop(moved);
             RaftSettings after = TestCluster.settings(before.dataDir(), TestCluster.freePort());
 
-            assertThatThrownBy(() -> RaftStart.restart(after, TestCluster.inClear()))
+            assertThatThrownBy(() -> RaftBootstrap.restart(after, TestCluster.inClear()))
                     .isInstanceOf(RaftStartException.class)
                     .hasMessageContaining(moved.peerId() + ", is a member at " + before.advertisedAddress()
                             + " and can't move to " + after.advertisedAddress())
@@ -43,7 +43,7 @@ class AddressChangeTest {
         try (TestCluster cluster = TestCluster.of(dir, 2)) {
             RaftMember leader = cluster.leader();
             RaftMember other = cluster.followers().getFirst();
-            assertThatThrownBy(() -> leader.admit(other.peerId(), "127.0.0.1:1", TestCluster.PATIENCE))
+            assertThatThrownBy(() -> leader.admit(other.peerId(), "127.0.0.1:1", TestCluster.TIMEOUT))
                     .isInstanceOf(MembershipException.class)
                     .hasMessageContaining("can't move to 127.0.0.1:1");
             assertThat(leader.voters()).extracting(Voter::address)

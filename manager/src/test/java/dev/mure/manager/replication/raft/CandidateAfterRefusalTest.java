@@ -35,7 +35,7 @@ class CandidateAfterRefusalTest {
                         .build();
                 assertThat(LateMessage.deliver(cluster.settingsOf(follower).advertisedAddress(), part,
                         RaftServerProtocolServiceStub::installSnapshot))
-                        .failsWithin(TestCluster.PATIENCE)
+                        .failsWithin(TestCluster.TIMEOUT)
                         .withThrowableThat().withMessageContaining("ignoring request with chunk index 7");
             }
             cluster.stop(leader);

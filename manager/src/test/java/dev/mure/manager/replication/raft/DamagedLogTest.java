@@ -3,7 +3,7 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.replication.raft.disk.AppliedMark;
+import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
 import dev.mure.manager.replication.raft.disk.LogFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
@@ -38,7 +38,7 @@ class DamagedLogTest {
         Arrays.fill(bytes, half, half + 20, (byte) 0);
         Files.write(log, bytes);
 
-        assertThatThrownBy(() -> RaftStart.restart(settings, TestCluster.inClear()))
+        assertThatThrownBy(() -> RaftBootstrap.restart(settings, TestCluster.inClear()))
                 .isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("the log in " + settings.raftDir() + " is damaged")
                 .hasMessageContaining("join as a new manager");
@@ -53,14 +53,14 @@ class DamagedLogTest {
         byte[] shorter = Arrays.copyOf(bytes, bytes.length - 10);
         for (byte[] damaged : List.of(shorter, Arrays.copyOf(shorter, bytes.length + 4096))) {
             Files.write(log, damaged);
-            assertThatThrownBy(() -> RaftStart.restart(settings, TestCluster.inClear()))
+            assertThatThrownBy(() -> RaftBootstrap.restart(settings, TestCluster.inClear()))
                     .isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("is damaged")
                     .hasMessageContaining("join as a new manager");
             assertThat(log).hasBinaryContent(damaged);
         }
         Files.write(log, bytes);
-        RaftStart.restart(settings, TestCluster.inClear()).close();
+        RaftBootstrap.restart(settings, TestCluster.inClear()).close();
     }
 
     @Test
@@ -73,8 +73,8 @@ class DamagedLogTest {
         byte[] padded = Arrays.copyOf(Arrays.copyOf(bytes, sector), bytes.length + 4096);
         for (byte[] torn : List.of(shorter, padded)) {
             Files.write(log, torn);
-            Files.delete(AppliedMark.in(settings));
-            try (RaftMember member = RaftStart.restart(settings, TestCluster.inClear())) {
+            Files.delete(AppliedIndexFile.in(settings));
+            try (RaftMember member = RaftBootstrap.restart(settings, TestCluster.inClear())) {
                 TestCluster.awaitTrue("it leads", () -> member.openTerm().isPresent());
                 assertThat(member.feed().current().node("n10")).isPresent();
                 assertThat(member.feed().current().node("n19")).isEmpty();
@@ -96,7 +96,7 @@ class DamagedLogTest {
         damaged[firstLength] |= (byte) 0x80;
         damaged[firstLength + 1] = 0x7f;
         Files.write(log, damaged);
-        assertThatThrownBy(() -> RaftStart.restart(settings, TestCluster.inClear()))
+        assertThatThrownBy(() -> RaftBootstrap.restart(settings, TestCluster.inClear()))
                 .isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("the file ends in the record of index 0");
         assertThat(log).hasBinaryContent(damaged);
@@ -106,7 +106,7 @@ class DamagedLogTest {
     void aLostFileIsMissed() throws Exception {
         RaftSettings settings = stoppedMember();
         Files.delete(logFile(settings));
-        assertThatThrownBy(() -> RaftStart.restart(settings, TestCluster.inClear()))
+        assertThatThrownBy(() -> RaftBootstrap.restart(settings, TestCluster.inClear()))
                 .isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("but this manager had applied all up to");
     }

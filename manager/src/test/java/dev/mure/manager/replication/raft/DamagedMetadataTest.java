@@ -43,7 +43,7 @@ class DamagedMetadataTest {
             assertThat(file).hasBinaryContent(whole);
         }
         Files.delete(file);
-        try (RaftMember member = RaftStart.restart(settings, TestCluster.inClear())) {
+        try (RaftMember member = RaftBootstrap.restart(settings, TestCluster.inClear())) {
             assertThat(file).hasBinaryContent(whole);
             TestCluster.awaitTrue("it leads", () -> member.openTerm().isPresent());
             assertThat(member.voters()).hasSize(1);

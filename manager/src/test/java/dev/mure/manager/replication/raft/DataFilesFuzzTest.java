@@ -34,7 +34,7 @@ class DataFilesFuzzTest {
     private static final int TRAILER = Integer.BYTES;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void logEntries() {
@@ -49,7 +49,7 @@ class DataFilesFuzzTest {
     /** With a checksum that is right, for else nothing behind it would be looked at. */
     @Test
     void snapshots() throws IOException {
-        Path file = folder.resolve("snapshot");
+        Path file = directory.resolve("snapshot");
         TermIndex position = TermIndex.valueOf(3, 17);
         DataKeys keys = TestKeys.fresh();
         SnapshotFile.write(file, ClusterState.empty(), position, keys);
@@ -66,10 +66,10 @@ class DataFilesFuzzTest {
 
     @Test
     void identities() throws IOException {
-        RaftSettings settings = RaftSettings.of(folder, "127.0.0.1", 1, "127.0.0.1:1");
+        RaftSettings settings = RaftSettings.of(directory, "127.0.0.1", 1, "127.0.0.1:1");
         String good = "cluster=c1\ngroup=00000000-0000-0000-0000-000000000001\npeer=n1-1\n";
         Fuzz.refusing(RaftStartException.class).texts(List.of(good), Fuzz.runs() / 4, text -> {
-            Files.write(folder.resolve("raft-identity"), text.getBytes(StandardCharsets.UTF_8));
+            Files.write(directory.resolve("raft-identity"), text.getBytes(StandardCharsets.UTF_8));
             RaftIdentity.load(settings);
         });
     }

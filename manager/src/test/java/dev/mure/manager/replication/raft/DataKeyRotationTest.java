@@ -8,8 +8,8 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
-import dev.mure.manager.replication.raft.disk.SnapshotFolder;
-import dev.mure.manager.replication.raft.mends.PeerTrafficOnly;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
+import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
 import dev.mure.manager.replication.vault.KeyRing;
 import dev.mure.v1.Batch;
 import dev.mure.v1.BeginDataKey;
@@ -99,8 +99,8 @@ class DataKeyRotationTest {
             commit(cluster, Mutation.newBuilder().setPutCluster(encrypted(2, 2)).build());
             purge(cluster, away);
             RaftMember back = cluster.restart(away);
-            DeathReason reason = back.died().join();
-            assertThat(reason.kind()).isEqualTo(DeathReason.Kind.UNREADABLE);
+            FatalReason reason = back.died().join();
+            assertThat(reason.kind()).isEqualTo(FatalReason.Kind.UNREADABLE);
             assertThat(reason.message()).contains(
                     "the snapshot is encrypted with data key 2, and this manager has only 1", "join as a new manager");
         }
@@ -133,9 +133,9 @@ class DataKeyRotationTest {
             RaftMember leader = cluster.leader();
             TestCluster.awaitTrue("a snapshot", () -> snapshots(cluster, leader) > 0);
         }
-        RaftSurroundings keyless = new RaftSurroundings(System::nanoTime, new PeerTrafficOnly(certificate -> false),
+        RaftEnvironment keyless = new RaftEnvironment(System::nanoTime, new PeerOnlyFilter(certificate -> false),
                 properties -> {}, TestKeys.of(KeyRing.empty(TestCluster.CLUSTER_ID)), Optional.empty());
-        assertThatThrownBy(() -> RaftStart.restart(settings, keyless)).isInstanceOf(RaftStartException.class)
+        assertThatThrownBy(() -> RaftBootstrap.restart(settings, keyless)).isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("is encrypted with data key 2, and this manager has none");
     }
 
@@ -183,7 +183,7 @@ class DataKeyRotationTest {
     private static long snapshots(TestCluster cluster, RaftMember member) {
         try {
             return DurableFiles.list(member.identity().groupDir(cluster.settingsOf(member)).resolve("sm")).stream()
-                    .filter(path -> SnapshotFolder.position(path).isPresent())
+                    .filter(path -> SnapshotDirectory.position(path).isPresent())
                     // Without its digest it would be dropped at the next start.
                     .filter(path -> Files.exists(Path.of(path + ".md5")))
                     .count();

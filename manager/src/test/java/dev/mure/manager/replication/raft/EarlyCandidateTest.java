@@ -30,7 +30,7 @@ class EarlyCandidateTest {
             cluster.network().beforeAppend(append -> {
                 if (names(append, joiner)) {
                     admitted.set(true);
-                    heartbeat.orTimeout(TestCluster.PATIENCE.toMillis(), TimeUnit.MILLISECONDS).join();
+                    heartbeat.orTimeout(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
                 } else if (admitted.get()) {
                     heartbeat.complete(append);
                 }

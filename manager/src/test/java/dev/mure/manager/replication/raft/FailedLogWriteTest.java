@@ -25,7 +25,7 @@ class FailedLogWriteTest {
             for (int written = 0; member.commit(200_000); written++) {
                 assertThat(written).as("the limit should have been met").isLessThan(100);
             }
-            assertThat(member.exitCode(TestCluster.PATIENCE)).isEqualTo(DeathReason.Kind.LOG_FAILED.exitCode());
+            assertThat(member.exitCode(TestCluster.TIMEOUT)).isEqualTo(FatalReason.Kind.LOG_FAILED.exitCode());
         }
     }
 }

@@ -66,14 +66,14 @@ class ForcedRecoveryTest {
             cluster.stop(member);
             RaftSettings after = TestCluster.settings(before.dataDir(), TestCluster.freePort());
 
-            assertThatThrownBy(() -> RaftStart.restart(after, cluster.environment()))
+            assertThatThrownBy(() -> RaftBootstrap.restart(after, cluster.environment()))
                     .hasMessageContaining("recover --force-new-cluster --advertise");
             assertThatThrownBy(() -> ForcedRecovery.forceNewCluster(before, before, cluster.environment()))
                     .hasMessageContaining("there is nothing to recover");
             ForcedRecovery.forceNewCluster(before, after, cluster.environment());
 
             assertThat(RaftIdentity.addressIn(before.dataDir())).contains(after.advertisedAddress());
-            try (RaftMember moved = RaftStart.restart(after, cluster.environment())) {
+            try (RaftMember moved = RaftBootstrap.restart(after, cluster.environment())) {
                 TestCluster.awaitTrue("it leads", () -> moved.openTerm().isPresent());
                 assertThat(moved.feed().current().node("a")).isPresent();
                 assertThat(moved.moved()).isTrue();

@@ -19,7 +19,7 @@ class IsolatedLeaderTest {
 
     @Test
     void itsTermClosesAlthoughWritesGoOn() throws Exception {
-        try (TestCluster cluster = new TestCluster(dir, settings -> settings.withCommitTimeout(TestCluster.PATIENCE),
+        try (TestCluster cluster = new TestCluster(dir, settings -> settings.withCommitTimeout(TestCluster.TIMEOUT),
                 properties -> {}).grow(3)) {
             RaftMember leader = cluster.leader();
             LeaderTerm term = leader.openTerm().orElseThrow();

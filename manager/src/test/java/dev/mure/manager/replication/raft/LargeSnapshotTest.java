@@ -31,7 +31,7 @@ class LargeSnapshotTest {
     @Test
     void aMajorityThatNeedsALargeSnapshotFirstIsBackWhenItHasArrived() throws Exception {
         try (TestCluster cluster =
-                new TestCluster(dir, settings -> settings.withSnapshots(SMALL).withCommitTimeout(TestCluster.PATIENCE),
+                new TestCluster(dir, settings -> settings.withSnapshots(SMALL).withCommitTimeout(TestCluster.TIMEOUT),
                         properties -> {}).grow(3)) {
             RaftMember lagging = cluster.followers().getFirst();
             cluster.stop(lagging);
@@ -49,7 +49,7 @@ class LargeSnapshotTest {
             RaftMember again = cluster.restart(lagging);
             cluster.commitSurely("after", "the snapshot");
 
-            assertThat(again.feed().awaitIndex(cluster.leader().feed().current().index(), TestCluster.PATIENCE)
+            assertThat(again.feed().awaitIndex(cluster.leader().feed().current().index(), TestCluster.TIMEOUT)
                     .recordCount())
                     .isEqualTo(RECORDS + 1);
         }
@@ -72,7 +72,7 @@ class LargeSnapshotTest {
             });
 
             RaftMember again = cluster.restart(away);
-            assertThat(again.feed().awaitIndex(cluster.leader().feed().current().index(), TestCluster.PATIENCE)
+            assertThat(again.feed().awaitIndex(cluster.leader().feed().current().index(), TestCluster.TIMEOUT)
                     .recordCount())
                     .isEqualTo(RECORDS + 1);
         }

@@ -25,7 +25,7 @@ final class LateMessage {
         ManagedChannel channel = ManagedChannelBuilder.forTarget(address).usePlaintext().build();
         CompletableFuture<A> answer = new CompletableFuture<>();
         stream.apply(RaftServerProtocolServiceGrpc.newStub(channel), new First<>(answer)).onNext(message);
-        return answer.orTimeout(TestCluster.PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+        return answer.orTimeout(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((_, _) -> channel.shutdownNow());
     }
 

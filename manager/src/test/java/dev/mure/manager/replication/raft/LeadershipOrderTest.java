@@ -59,7 +59,7 @@ class LeadershipOrderTest {
             }
             for (int i = 0; i < 5; i++) {
                 RaftMember leader = cluster.leader();
-                leader.handOver(TestCluster.PATIENCE);
+                leader.handOver(TestCluster.TIMEOUT);
                 cluster.commitSurely("n" + i, "after a change");
             }
         }

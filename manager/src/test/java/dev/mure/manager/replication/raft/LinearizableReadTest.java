@@ -23,10 +23,10 @@ class LinearizableReadTest {
             ReadBarrier barrier = cluster.leader().readBarrier(probe(cluster, cluster.leader()));
             for (int i = 0; i < 20; i++) {
                 cluster.commit("node", "value " + i);
-                long index = barrier.readIndex(TestCluster.PATIENCE);
+                long index = barrier.readIndex(TestCluster.TIMEOUT);
                 for (RaftMember follower : cluster.followers()) {
                     assertThat(
-                            follower.feed().awaitLog(index, TestCluster.PATIENCE).node("node").orElseThrow().getName())
+                            follower.feed().awaitLog(index, TestCluster.TIMEOUT).node("node").orElseThrow().getName())
                             .isEqualTo("value " + i);
                 }
             }
@@ -39,15 +39,15 @@ class LinearizableReadTest {
             RaftMember old = cluster.leader();
             ReadBarrier barrier = old.readBarrier(probe(cluster, old));
             cluster.commit("node", "old");
-            barrier.readIndex(TestCluster.PATIENCE);
+            barrier.readIndex(TestCluster.TIMEOUT);
 
             cluster.network().isolate(old.peerId());
             // Its term may still be open now.
-            assertThatThrownBy(() -> barrier.readIndex(TestCluster.PATIENCE)).isInstanceOf(NotLeaderException.class);
+            assertThatThrownBy(() -> barrier.readIndex(TestCluster.TIMEOUT)).isInstanceOf(NotLeaderException.class);
             TestCluster.awaitTrue("the others have a leader",
                     () -> cluster.followersOf(old).stream().anyMatch(member -> member.openTerm().isPresent()));
             cluster.commitSurely("node", "new");
-            assertThatThrownBy(() -> barrier.readIndex(TestCluster.PATIENCE)).isInstanceOf(NotLeaderException.class);
+            assertThatThrownBy(() -> barrier.readIndex(TestCluster.TIMEOUT)).isInstanceOf(NotLeaderException.class);
         }
     }
 

@@ -57,7 +57,7 @@ class LogBesideSnapshotTest {
         AppendEntriesRequestProto sample = cluster.network().firstWord(cluster.leader().peerId(), away.peerId());
         cluster.stop(away);
         if (lost) {
-            assertThat(cluster.leader().handOver(TestCluster.PATIENCE)).isTrue();
+            assertThat(cluster.leader().handOver(TestCluster.TIMEOUT)).isTrue();
         }
         cluster.writeUntilPurged(cluster.leader(), had.getIndex() + ENTRIES);
         CompletableFuture<AppendResult> taken = new CompletableFuture<>();
@@ -74,7 +74,7 @@ class LogBesideSnapshotTest {
 
         cluster.restart(away);
 
-        assertThat(taken.get(TestCluster.PATIENCE.toMillis(), TimeUnit.MILLISECONDS)).isEqualTo(AppendResult.SUCCESS);
+        assertThat(taken.get(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isEqualTo(AppendResult.SUCCESS);
         cluster.commitSurely("more", "entries");
         cluster.awaitEqual();
     }

@@ -22,7 +22,7 @@ class LogOrderTest {
         int count = 2_000;
         // The order holds within a term, and on a busy machine so many proposals at once keep followers from answering for a second.
         try (TestCluster cluster = new TestCluster(dir,
-                settings -> settings.withCommitTimeout(TestCluster.PATIENCE)
+                settings -> settings.withCommitTimeout(TestCluster.TIMEOUT)
                         .withElectionTimeout(Duration.ofSeconds(3), Duration.ofSeconds(6)),
                 properties -> {}).grow(3)) {
             LeaderTerm term = cluster.leader().openTerm().orElseThrow();

@@ -36,7 +36,7 @@ class LongPauseTest {
         try (MemberProcess member = MemberProcess.start("", dir, Duration.ofMillis(200))) {
             assertThat(member.commit(10)).isTrue();
             pause(member, Duration.ofSeconds(1));
-            assertThat(member.exitCode(TestCluster.PATIENCE)).isEqualTo(DeathReason.Kind.CLOSED.exitCode());
+            assertThat(member.exitCode(TestCluster.TIMEOUT)).isEqualTo(FatalReason.Kind.CLOSED.exitCode());
         }
     }
 

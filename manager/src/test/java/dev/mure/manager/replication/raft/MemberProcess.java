@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.raft.disk.RaftSettings;
-import dev.mure.manager.replication.raft.mends.PeerTrafficOnly;
+import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -99,14 +99,14 @@ final class MemberProcess implements AutoCloseable {
         int port = Integer.parseInt(args[1]);
         long closeThreshold = Long.parseLong(args[2]);
         RaftSettings settings = RaftSettings.of(Path.of(args[0]), "127.0.0.1", port, "127.0.0.1:" + port);
-        RaftSurroundings environment =
-                new RaftSurroundings(System::nanoTime, new PeerTrafficOnly(certificate -> false), properties -> {
+        RaftEnvironment environment =
+                new RaftEnvironment(System::nanoTime, new PeerOnlyFilter(certificate -> false), properties -> {
                     if (closeThreshold > 0) {
                         RaftServerConfigKeys.setCloseThreshold(properties,
                                 TimeDuration.valueOf(closeThreshold, TimeUnit.MILLISECONDS));
                     }
                 }, TestKeys.fresh(), Optional.empty());
-        RaftMember member = RaftStart.initialise(settings, "c", "n", environment);
+        RaftMember member = RaftBootstrap.initialise(settings, "c", "n", environment);
         CompletableFuture<Void> _ =
                 member.died().thenAccept(reason -> Runtime.getRuntime().halt(reason.kind().exitCode()));
         System.out.println(LEADING);

@@ -35,11 +35,11 @@ class MembersInSnapshotTest {
             cluster.stop(away);
             cluster.writeUntilPurged(cluster.leader(), 2 * ENTRIES);
             // Ratis says so just in that moment.
-            try (LogMoment _ = LogMoment.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
+            try (LogHook _ = LogHook.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
                     "set new configuration", () -> known.add(receiver.join().voters()))) {
                 receiver.complete(cluster.restart(away));
 
-                assertThat(known.poll(TestCluster.PATIENCE.toMillis(), TimeUnit.MILLISECONDS)).hasSize(3);
+                assertThat(known.poll(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).hasSize(3);
             }
         }
     }

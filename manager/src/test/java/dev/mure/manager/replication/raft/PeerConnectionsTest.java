@@ -30,8 +30,8 @@ class PeerConnectionsTest {
 
             int tries = 0;
             try (ServerSocket inItsPlace = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
-                inItsPlace.setSoTimeout((int) TestCluster.PATIENCE.toMillis());
-                long end = System.nanoTime() + TestCluster.PATIENCE.toNanos();
+                inItsPlace.setSoTimeout((int) TestCluster.TIMEOUT.toMillis());
+                long end = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
                 while (tries < TRIES && System.nanoTime() < end) {
                     inItsPlace.accept().close();
                     tries++;

@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.mure.manager.replication.raft.mends.PeerTrafficOnly;
+import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Objects;
@@ -105,7 +105,7 @@ public final class PeerNetwork implements GrpcServices.Customizer {
 
     @Override
     public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        return new PeerTrafficOnly(certificate -> false).customize(builder, types).intercept(new Cut());
+        return new PeerOnlyFilter(certificate -> false).customize(builder, types).intercept(new Cut());
     }
 
     private record Way(String from, String to) {}
@@ -177,7 +177,7 @@ public final class PeerNetwork implements GrpcServices.Customizer {
     private void arrive(AppendEntriesRequestProto append) {
         CountDownLatch release = held.get(receiver(append));
         if (release != null) {
-            boolean _ = Uninterruptibles.awaitUninterruptibly(release, TestCluster.PATIENCE);
+            boolean _ = Uninterruptibles.awaitUninterruptibly(release, TestCluster.TIMEOUT);
         }
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.replication.raft.disk.EntryCodec;
-import dev.mure.manager.replication.raft.disk.SnapshotFolder;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.replication.raft.feed.StateFeed;
 import dev.mure.manager.state.store.Applier;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PoisonEntryTest {
 
     private final StateFeed feed = new StateFeed(System::nanoTime);
-    private final MemberDeath fate = new MemberDeath();
+    private final FatalErrorSignal fate = new FatalErrorSignal();
     private final EntryCodec codec = TestKeys.codec();
 
     @Test
@@ -89,10 +89,10 @@ class PoisonEntryTest {
                 codec.encode(Batch.newBuilder(TestCluster.put(1, "a", "alpha")).setFeatureLevel(99).build()),
                 ByteString.copyFrom(Envelope.newBuilder().setFormat(2).build().toByteArray()));
         for (ByteString content : unknown) {
-            MemberDeath own = new MemberDeath();
+            FatalErrorSignal own = new FatalErrorSignal();
             ReplicatedState state = state(Applier::apply, own);
             assertThatThrownBy(() -> apply(state, 1, content)).isInstanceOf(UnsupportedEntryException.class);
-            assertThat(own.died().get(1, TimeUnit.SECONDS).kind()).isEqualTo(DeathReason.Kind.UNSUPPORTED);
+            assertThat(own.died().get(1, TimeUnit.SECONDS).kind()).isEqualTo(FatalReason.Kind.UNSUPPORTED);
             assertThat(feed.logIndex()).isEqualTo(-1);
         }
     }
@@ -105,12 +105,12 @@ class PoisonEntryTest {
                 sealed.toBuilder().setPayload(com.google.protobuf.ByteString.copyFromUtf8("short")).build(),
                 "is damaged or was altered");
         for (Map.Entry<Envelope, String> one : unreadable.entrySet()) {
-            MemberDeath own = new MemberDeath();
+            FatalErrorSignal own = new FatalErrorSignal();
             ReplicatedState state = state(Applier::apply, own);
             ByteString content = ByteString.copyFrom(one.getKey().toByteArray());
             assertThatThrownBy(() -> apply(state, 1, content)).isInstanceOf(UncheckedIOException.class);
-            DeathReason reason = own.died().get(1, TimeUnit.SECONDS);
-            assertThat(reason.kind()).isEqualTo(DeathReason.Kind.UNREADABLE);
+            FatalReason reason = own.died().get(1, TimeUnit.SECONDS);
+            assertThat(reason.kind()).isEqualTo(FatalReason.Kind.UNREADABLE);
             assertThat(reason.message()).contains("log entry 1: ", one.getValue(), "join as a new manager");
             assertThat(feed.logIndex()).isEqualTo(-1);
         }
@@ -124,11 +124,11 @@ class PoisonEntryTest {
             Batch newer = TestCluster.put(term, "a", "alpha").toBuilder().setFeatureLevel(99).build();
             CompletableFuture<CommitOutcome> outcome = term.submit(newer);
 
-            assertThat(kindOfDeath(member)).isEqualTo(DeathReason.Kind.UNSUPPORTED);
+            assertThat(kindOfDeath(member)).isEqualTo(FatalReason.Kind.UNSUPPORTED);
             assertThat(TestCluster.outcome(outcome)).isInstanceOf(CommitOutcome.Unknown.class);
             assertThat(member.openTerm()).isEmpty();
             cluster.stop(member);
-            assertThat(kindOfDeath(cluster.restart(member))).isEqualTo(DeathReason.Kind.UNSUPPORTED);
+            assertThat(kindOfDeath(cluster.restart(member))).isEqualTo(FatalReason.Kind.UNSUPPORTED);
         }
     }
 
@@ -139,13 +139,13 @@ class PoisonEntryTest {
         state(Applier::apply).notifyLogFailed(new RaftLogIOException("Log already failed at index 5578", full), null);
 
         assertThat(fate.reason()).hasValueSatisfying(reason -> {
-            assertThat(reason.kind()).isEqualTo(DeathReason.Kind.LOG_FAILED);
+            assertThat(reason.kind()).isEqualTo(FatalReason.Kind.LOG_FAILED);
             assertThat(reason.message()).contains("the log can't be written", "No space left on device");
         });
     }
 
-    private static DeathReason.Kind kindOfDeath(RaftMember member) throws Exception {
-        DeathReason reason = member.died().get(TestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    private static FatalReason.Kind kindOfDeath(RaftMember member) throws Exception {
+        FatalReason reason = member.died().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(reason.message()).contains("feature level 99");
         return reason.kind();
     }
@@ -154,11 +154,11 @@ class PoisonEntryTest {
         return state(rules, fate);
     }
 
-    private ReplicatedState state(ReplicatedState.Rules rules, MemberDeath fate) {
-        SnapshotFolder folder = new SnapshotFolder(3, TestKeys.fresh());
+    private ReplicatedState state(ReplicatedState.Rules rules, FatalErrorSignal fate) {
+        SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
         SnapshotWriter writer =
-                new SnapshotWriter(SnapshotPolicy.DEFAULT, folder, timeout -> {}, () -> 0, System::nanoTime);
-        return new ReplicatedState(rules, codec, TestKeys.fresh(), feed, folder, writer, fate, TermIndex.INITIAL_VALUE,
+                new SnapshotWriter(SnapshotPolicy.DEFAULT, directory, timeout -> {}, () -> 0, System::nanoTime);
+        return new ReplicatedState(rules, codec, TestKeys.fresh(), feed, directory, writer, fate, TermIndex.INITIAL_VALUE,
                 new Ignoring());
     }
 

@@ -52,7 +52,7 @@ class RaftMemberTest {
             ClusterState before = cluster.leader().feed().current();
             cluster.members().forEach(cluster::stop);
             RaftMember alone = cluster.restart(cluster.members().getLast());
-            assertThat(TestCluster.contents(alone.feed().awaitIndex(before.index(), TestCluster.PATIENCE)))
+            assertThat(TestCluster.contents(alone.feed().awaitIndex(before.index(), TestCluster.TIMEOUT)))
                     .isEqualTo(TestCluster.contents(before));
             assertThat(alone.leaderPeerId()).isEmpty();
         }

@@ -31,12 +31,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class ReadBarrierTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Duration ROUND = Duration.ofMillis(200);
 
     private final ScheduledExecutorService deadlines = Executors.newSingleThreadScheduledExecutor();
     private final LeaderTerm term =
-            new LeaderTerm(5, PATIENCE, TestKeys.codec(), proposal -> new CompletableFuture<>(), deadlines,
+            new LeaderTerm(5, TIMEOUT, TestKeys.codec(), proposal -> new CompletableFuture<>(), deadlines,
                     () -> {});
     private final Map<String, Long> terms = new ConcurrentHashMap<>();
     private final AtomicInteger probes = new AtomicInteger();
@@ -52,23 +52,23 @@ class ReadBarrierTest {
     @Test
     void aMajorityThatIsNotAboveConfirms() throws Exception {
         terms.put("b", 5L);
-        assertThat(barrier().readIndex(PATIENCE)).isEqualTo(42);
+        assertThat(barrier().readIndex(TIMEOUT)).isEqualTo(42);
         terms.put("b", 3L);
-        assertThat(barrier().readIndex(PATIENCE)).as("one that lags behind has not voted for another").isEqualTo(42);
+        assertThat(barrier().readIndex(TIMEOUT)).as("one that lags behind has not voted for another").isEqualTo(42);
     }
 
     @Test
     void oneAboveEndsTheTerm() {
         terms.put("b", 6L);
-        assertThatThrownBy(() -> barrier().readIndex(PATIENCE)).isInstanceOf(NotLeaderException.class);
+        assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).isInstanceOf(NotLeaderException.class);
         assertThat(term.isOpen()).isFalse();
         terms.put("b", 5L);
-        assertThatThrownBy(() -> barrier().readIndex(PATIENCE)).isInstanceOf(NotLeaderException.class);
+        assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).isInstanceOf(NotLeaderException.class);
     }
 
     @Test
     void withoutAMajorityThereIsNoAnswer() {
-        assertThatThrownBy(() -> barrier().readIndex(PATIENCE)).isInstanceOf(NotLeaderException.class);
+        assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).isInstanceOf(NotLeaderException.class);
         assertThat(term.isOpen()).as("silence alone proves nothing").isTrue();
     }
 
@@ -77,17 +77,17 @@ class ReadBarrierTest {
         voters = new Voters(voters("a", "b", "c", "d", "e"), voters("a", "b", "c"), 2);
         terms.put("d", 5L);
         terms.put("e", 5L);
-        assertThatThrownBy(() -> barrier().readIndex(PATIENCE)).as("no majority of the old")
+        assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).as("no majority of the old")
                 .isInstanceOf(NotLeaderException.class);
         terms.remove("e");
         terms.put("b", 5L);
-        assertThat(barrier().readIndex(PATIENCE)).isEqualTo(42);
+        assertThat(barrier().readIndex(TIMEOUT)).isEqualTo(42);
     }
 
     @Test
     void aLeaderThatIsAloneAsksNobody() throws Exception {
         voters = new Voters(voters("a"), Set.of(), 1);
-        assertThat(barrier().readIndex(PATIENCE)).isEqualTo(42);
+        assertThat(barrier().readIndex(TIMEOUT)).isEqualTo(42);
         assertThat(probes).hasValue(0);
     }
 
@@ -102,7 +102,7 @@ class ReadBarrierTest {
                     }
                     return 5;
                 }, ROUND);
-        assertThat(barrier.readIndex(PATIENCE)).isEqualTo(43);
+        assertThat(barrier.readIndex(TIMEOUT)).isEqualTo(43);
     }
 
     @Test
@@ -115,9 +115,9 @@ class ReadBarrierTest {
                     asked.countDown();
                     await(goOn);
                     return 5;
-                }, PATIENCE);
+                }, TIMEOUT);
         try (ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<Long> first = readers.submit(() -> barrier.readIndex(PATIENCE));
+            Future<Long> first = readers.submit(() -> barrier.readIndex(TIMEOUT));
             asked.await();
             commitIndex.set(50);
             CountDownLatch started = new CountDownLatch(100);
@@ -150,7 +150,7 @@ class ReadBarrierTest {
                 new ReadBarrier("a", () -> Optional.of(term), () -> voters, commitIndex::get, (peer, timeout) -> {
                     await(new CountDownLatch(1));
                     return 5;
-                }, PATIENCE);
+                }, TIMEOUT);
         assertThatThrownBy(() -> barrier.readIndex(Duration.ofMillis(10))).isInstanceOf(TimeoutException.class);
     }
 
@@ -168,7 +168,7 @@ class ReadBarrierTest {
 
     private static void read(ReadBarrier barrier, CompletableFuture<Long> index) {
         try {
-            index.complete(barrier.readIndex(PATIENCE));
+            index.complete(barrier.readIndex(TIMEOUT));
         } catch (NotLeaderException | TimeoutException | InterruptedException e) {
             index.completeExceptionally(e);
         }

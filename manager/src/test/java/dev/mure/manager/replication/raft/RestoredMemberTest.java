@@ -61,7 +61,7 @@ class RestoredMemberTest {
     }
 
     @Test
-    void aFolderOfAMemberIsLeftAlone() throws Exception {
+    void aDirectoryOfAMemberIsLeftAlone() throws Exception {
         RaftSettings settings = TestCluster.settings(dir.resolve("1"), 1);
         RaftIdentity before = RestoredMember.write(settings, TestKeys.fresh(), "c", "n", ClusterState.empty());
         assertThatThrownBy(() -> RestoredMember.write(settings, TestKeys.fresh(), "c", "n", ClusterState.empty()))

@@ -31,9 +31,9 @@ class SecondSnapshotTest {
         CountDownLatch installed = new CountDownLatch(2);
         AtomicBoolean first = new AtomicBoolean(true);
         try (TestCluster cluster = TestCluster.withSmallSnapshots(dir).grow(3);
-                LogMoment _ = LogMoment.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
+                LogHook _ = LogHook.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
                         "successfully install the entire snapshot", installed::countDown);
-                LogMoment _ = LogMoment.when(ReplicatedState.class.getName(), "Went on from the leader's snapshot",
+                LogHook _ = LogHook.when(ReplicatedState.class.getName(), "Went on from the leader's snapshot",
                         () -> {
                             boolean _ = Uninterruptibles.awaitUninterruptibly(installed, TO_BE_NOTED);
                         })) {
@@ -47,7 +47,7 @@ class SecondSnapshotTest {
             });
 
             cluster.restart(away);
-            assertThat(installed.await(TestCluster.PATIENCE.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
+            assertThat(installed.await(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
             cluster.awaitEqual();
         }
     }

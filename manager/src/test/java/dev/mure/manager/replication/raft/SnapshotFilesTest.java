@@ -8,7 +8,7 @@ import com.google.protobuf.CodedOutputStream;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.SnapshotDamagedException;
 import dev.mure.manager.replication.raft.disk.SnapshotFile;
-import dev.mure.manager.replication.raft.disk.SnapshotFolder;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyRing;
 import dev.mure.manager.state.store.Applier;
@@ -43,14 +43,14 @@ class SnapshotFilesTest {
 
     @TempDir
     Path dir;
-    private final SnapshotFolder folder = new SnapshotFolder(2, TestKeys.fresh());
+    private final SnapshotDirectory directory = new SnapshotDirectory(2, TestKeys.fresh());
     private final DataKeys keys = TestKeys.fresh();
     private Path sm = Path.of("");
 
     @BeforeEach
     void open() throws Exception {
         sm = dir.resolve("sm");
-        opened(folder, dir);
+        opened(directory, dir);
     }
 
     @Test
@@ -162,10 +162,10 @@ class SnapshotFilesTest {
 
     @Test
     void aSnapshotCountsOnceItIsAdopted() throws Exception {
-        assertThat(folder.write(state(3), TermIndex.valueOf(1, 3))).isTrue();
-        assertThat(folder.getLatestSnapshot()).isNull();
-        assertThat(folder.adopt()).contains(TermIndex.valueOf(1, 3));
-        assertThat(folder.getLatestSnapshot()).isNotNull();
+        assertThat(directory.write(state(3), TermIndex.valueOf(1, 3))).isTrue();
+        assertThat(directory.getLatestSnapshot()).isNull();
+        assertThat(directory.adopt()).contains(TermIndex.valueOf(1, 3));
+        assertThat(directory.getLatestSnapshot()).isNotNull();
         Path file = sm.resolve("snapshot.1_3");
         MD5FileUtil.verifySavedMD5(file.toFile(), MD5FileUtil.computeMd5ForFile(file.toFile()));
     }
@@ -173,9 +173,9 @@ class SnapshotFilesTest {
     @Test
     void theNewestStayAndTheOthersGo() throws Exception {
         for (int i = 1; i <= 5; i++) {
-            folder.write(state(i), TermIndex.valueOf(1, i));
-            folder.adopt();
-            folder.cleanupOldSnapshots(new SnapshotRetentionPolicy() {});
+            directory.write(state(i), TermIndex.valueOf(1, i));
+            directory.adopt();
+            directory.cleanupOldSnapshots(new SnapshotRetentionPolicy() {});
         }
         assertThat(DurableFiles.list(sm)).containsExactly(sm.resolve("snapshot.1_4"), sm.resolve("snapshot.1_4.md5"),
                 sm.resolve("snapshot.1_5"), sm.resolve("snapshot.1_5.md5"));
@@ -183,54 +183,54 @@ class SnapshotFilesTest {
 
     @Test
     void whatWasNotCompletedIsRemovedAtStart() throws Exception {
-        folder.write(state(3), TermIndex.valueOf(1, 3));
+        directory.write(state(3), TermIndex.valueOf(1, 3));
         Files.writeString(sm.resolve("snapshot.1_9.tmp"), "half");
         Files.writeString(sm.resolve("snapshot.1_8"), "without its digest");
-        assertThat(folder.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
+        assertThat(directory.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
         assertThat(DurableFiles.list(sm)).containsExactly(sm.resolve("snapshot.1_3"), sm.resolve("snapshot.1_3.md5"));
     }
 
     @Test
     void theDigestOfAWholeSnapshotIsMadeAnew() throws Exception {
-        folder.write(state(3), TermIndex.valueOf(1, 3));
+        directory.write(state(3), TermIndex.valueOf(1, 3));
         Path digest = sm.resolve("snapshot.1_3.md5");
         byte[] right = Files.readAllBytes(digest);
         byte[] wrong = right.clone();
         wrong[0] = (byte) (right[0] == 'a' ? 'b' : 'a');
         for (byte[] damaged : List.of(wrong, new byte[0], "nonsense".getBytes(StandardCharsets.US_ASCII))) {
             Files.write(digest, damaged);
-            assertThat(folder.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
+            assertThat(directory.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
             assertThat(digest).hasBinaryContent(right);
         }
         Files.delete(digest);
-        assertThat(folder.rescan()).isPresent();
+        assertThat(directory.rescan()).isPresent();
         assertThat(digest).hasBinaryContent(right);
     }
 
     @Test
-    void anInterruptedSwapGoesBackToTheOldFolder() throws Exception {
-        folder.write(state(3), TermIndex.valueOf(1, 3));
+    void anInterruptedSwapGoesBackToTheOldDirectory() throws Exception {
+        directory.write(state(3), TermIndex.valueOf(1, 3));
         Files.move(sm, dir.resolve("sm.tmp20260101"));
         Files.createDirectories(dir.resolve("tmp").resolve("snapshot-1").resolve("half"));
-        opened(folder, dir);
-        assertThat(folder.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
+        opened(directory, dir);
+        assertThat(directory.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
         assertThat(dir.resolve("tmp")).doesNotExist();
         assertThat(dir.resolve("sm.tmp20260101")).doesNotExist();
     }
 
     @Test
     void leftoversOfAFinishedSwapAreRemoved() throws Exception {
-        folder.write(state(3), TermIndex.valueOf(1, 3));
+        directory.write(state(3), TermIndex.valueOf(1, 3));
         Files.createDirectories(dir.resolve("sm.tmp20260101").resolve("old"));
-        opened(folder, dir);
-        assertThat(folder.rescan()).isPresent();
+        opened(directory, dir);
+        assertThat(directory.rescan()).isPresent();
         assertThat(dir.resolve("sm.tmp20260101")).doesNotExist();
     }
 
     /** A folder that is open in a directory. */
-    static SnapshotFolder opened(SnapshotFolder folder, Path dir) throws Exception {
-        folder.init(new Storage(dir.toFile()));
-        return folder;
+    static SnapshotDirectory opened(SnapshotDirectory directory, Path dir) throws Exception {
+        directory.init(new Storage(dir.toFile()));
+        return directory;
     }
 
     static ClusterState state(int transactions) {

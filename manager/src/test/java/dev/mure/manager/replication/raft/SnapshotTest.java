@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotFile;
-import dev.mure.manager.replication.raft.disk.SnapshotFolder;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import java.nio.file.Files;
@@ -33,11 +33,11 @@ class SnapshotTest {
 
     @Test
     void applyingGoesOnWhileASnapshotIsWritten() throws Exception {
-        SnapshotFolder folder = new SnapshotFolder(3, TestKeys.fresh());
+        SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch mayEnd = new CountDownLatch(1);
         SnapshotPolicy everyTwo = new SnapshotPolicy(2, Long.MAX_VALUE, Duration.ofHours(1), 0, 3);
-        try (SnapshotWriter writer = new SnapshotWriter(everyTwo, SnapshotFilesTest.opened(folder, dir), timeout -> {
+        try (SnapshotWriter writer = new SnapshotWriter(everyTwo, SnapshotFilesTest.opened(directory, dir), timeout -> {
             begun.countDown();
             mayEnd.await();
         }, () -> 0, System::nanoTime)) {
@@ -51,21 +51,21 @@ class SnapshotTest {
             for (int i = 2; i < 10_000; i++) {
                 writer.applied(state, TermIndex.valueOf(1, i), 10);
             }
-            assertThat(folder.adopt()).contains(TermIndex.valueOf(1, 1));
+            assertThat(directory.adopt()).contains(TermIndex.valueOf(1, 1));
             mayEnd.countDown();
             TestCluster.awaitTrue("the next one is of now", () -> {
                 writer.applied(state, TermIndex.valueOf(1, 10_000), 10);
-                return folder.adopt().filter(TermIndex.valueOf(1, 10_000)::equals).isPresent();
+                return directory.adopt().filter(TermIndex.valueOf(1, 10_000)::equals).isPresent();
             });
         }
     }
 
     @Test
     void aStartWithMuchOfTheLogToApplyIsLeftInPeaceForAWhile() throws Exception {
-        SnapshotFolder folder = new SnapshotFolder(3, TestKeys.fresh());
+        SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
         SnapshotPolicy always = new SnapshotPolicy(1, Long.MAX_VALUE, Duration.ofHours(1), 0, 3);
         AtomicLong now = new AtomicLong();
-        try (SnapshotWriter writer = new SnapshotWriter(always, SnapshotFilesTest.opened(folder, dir), timeout -> {},
+        try (SnapshotWriter writer = new SnapshotWriter(always, SnapshotFilesTest.opened(directory, dir), timeout -> {},
                 () -> 1_000, now::get)) {
             writer.start();
             ClusterState state = SnapshotFilesTest.state(5);
@@ -80,7 +80,7 @@ class SnapshotTest {
             List<TermIndex> adopted = new ArrayList<>();
             TestCluster.awaitTrue("a snapshot", () -> {
                 writer.applied(state, TermIndex.valueOf(1, 2_000), 10);
-                folder.adopt().ifPresent(adopted::add);
+                directory.adopt().ifPresent(adopted::add);
                 return !adopted.isEmpty();
             });
             assertThat(adopted).containsExactly(TermIndex.valueOf(1, 2_000));
@@ -102,7 +102,7 @@ class SnapshotTest {
             Path sm = member.identity().groupDir(cluster.settingsOf(member)).resolve("sm");
             int checked = 0;
             for (Path file : DurableFiles.list(sm)) {
-                Optional<TermIndex> position = SnapshotFolder.position(file);
+                Optional<TermIndex> position = SnapshotDirectory.position(file);
                 if (position.isPresent()) {
                     ClusterState state = SnapshotFile.read(file, position.get(), TestKeys.fresh());
                     assertThat(TestCluster.contents(state)).isEqualTo(seen.get(state.index()));
@@ -131,10 +131,10 @@ class SnapshotTest {
             cluster.stop(again);
 
             List<Path> snapshots = DurableFiles.list(group.resolve("sm")).stream()
-                    .filter(file -> SnapshotFolder.position(file).isPresent())
+                    .filter(file -> SnapshotDirectory.position(file).isPresent())
                     .toList();
             Path newest = snapshots.stream()
-                    .max(Comparator.comparing(file -> SnapshotFolder.position(file).orElseThrow()))
+                    .max(Comparator.comparing(file -> SnapshotDirectory.position(file).orElseThrow()))
                     .orElseThrow();
             byte[] whole = Files.readAllBytes(newest);
             whole[whole.length / 2] ^= 1;

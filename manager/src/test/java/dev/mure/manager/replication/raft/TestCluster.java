@@ -8,8 +8,8 @@ import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
-import dev.mure.manager.replication.raft.feed.Change;
-import dev.mure.manager.replication.raft.mends.PeerTrafficOnly;
+import dev.mure.manager.replication.raft.feed.StateChange;
+import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyRing;
 import dev.mure.manager.state.store.ClusterState;
@@ -44,7 +44,7 @@ import org.apache.ratis.conf.RaftProperties;
 /** Members in this process with real Ratis and gRPC on loopback, and a network between them that can be cut. */
 public final class TestCluster implements AutoCloseable {
 
-    public static final Duration PATIENCE = Duration.ofSeconds(20);
+    public static final Duration TIMEOUT = Duration.ofSeconds(20);
     public static final String CLUSTER_ID = "test-cluster";
 
     private final Path dir;
@@ -82,7 +82,7 @@ public final class TestCluster implements AutoCloseable {
     public TestCluster grow(int size) throws Exception {
         if (members.isEmpty()) {
             RaftSettings first = freshSettings();
-            add(RaftStart.initialise(first, CLUSTER_ID, "n0", environment(first)), first);
+            add(RaftBootstrap.initialise(first, CLUSTER_ID, "n0", environment(first)), first);
         }
         while (members.size() < size) {
             admit(joiner("n" + members.size()));
@@ -94,7 +94,7 @@ public final class TestCluster implements AutoCloseable {
     public RaftMember restored(ClusterState state) throws Exception {
         RaftSettings fresh = freshSettings();
         RaftIdentity _ = RestoredMember.write(fresh, keysOf(fresh), CLUSTER_ID, "n0", state);
-        RaftMember member = RaftStart.restart(fresh, environment(fresh));
+        RaftMember member = RaftBootstrap.restart(fresh, environment(fresh));
         add(member, fresh);
         return member;
     }
@@ -103,7 +103,7 @@ public final class TestCluster implements AutoCloseable {
     public RaftMember joiner(String nodeId) throws Exception {
         RaftSettings fresh = freshSettings();
         RaftMember member =
-                RaftStart.join(fresh, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId,
+                RaftBootstrap.join(fresh, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId,
                         environment(fresh));
         add(member, fresh);
         return member;
@@ -111,12 +111,12 @@ public final class TestCluster implements AutoCloseable {
 
     /** By the next leader if the first one loses its office meanwhile, as on a busy machine. */
     public void admit(RaftMember member) throws Exception {
-        await("admission").atMost(PATIENCE.multipliedBy(2)).pollDelay(Duration.ZERO)
+        await("admission").atMost(TIMEOUT.multipliedBy(2)).pollDelay(Duration.ZERO)
                 .ignoreExceptionsInstanceOf(NotLeaderException.class).until(() -> {
-                    leader().admit(member.peerId(), settingsOf(member).advertisedAddress(), PATIENCE);
+                    leader().admit(member.peerId(), settingsOf(member).advertisedAddress(), TIMEOUT);
                     return true;
                 });
-        assertThat(member.awaitAdmission(PATIENCE)).isTrue();
+        assertThat(member.awaitAdmission(TIMEOUT)).isTrue();
     }
 
     public RaftSettings settingsOf(RaftMember member) {
@@ -133,7 +133,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** The member whose term is open. Waits for one. */
     public RaftMember leader() {
-        return await("a leader").atMost(PATIENCE)
+        return await("a leader").atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5))
                 .until(() -> members.stream().filter(member -> member.openTerm().isPresent()).findFirst(),
                         Optional::isPresent)
@@ -170,7 +170,7 @@ public final class TestCluster implements AutoCloseable {
         forget(member);
         DurableFiles.deleteTree(same.dataDir());
         RaftMember again =
-                RaftStart.join(same, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId, environment());
+                RaftBootstrap.join(same, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId, environment());
         add(again, same);
         return again;
     }
@@ -185,7 +185,7 @@ public final class TestCluster implements AutoCloseable {
     /** Starts a stopped member again with what is in its folder. */
     public RaftMember restart(RaftMember member) throws Exception {
         int at = members.indexOf(member);
-        RaftMember again = RaftStart.restart(used.get(at), environment(used.get(at)));
+        RaftMember again = RaftBootstrap.restart(used.get(at), environment(used.get(at)));
         network.joined(again.peerId());
         members.set(at, again);
         stopped.remove(member);
@@ -206,21 +206,21 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** A member that talks in clear, like all of a test cluster. */
-    public static RaftSurroundings inClear() {
-        return new RaftSurroundings(System::nanoTime, new PeerTrafficOnly(certificate -> false), properties -> {},
+    public static RaftEnvironment inClear() {
+        return new RaftEnvironment(System::nanoTime, new PeerOnlyFilter(certificate -> false), properties -> {},
                 TestKeys.fresh(), Optional.empty());
     }
 
-    public RaftSurroundings environment() {
+    public RaftEnvironment environment() {
         return environment(TestKeys.fresh());
     }
 
-    private RaftSurroundings environment(RaftSettings settings) {
+    private RaftEnvironment environment(RaftSettings settings) {
         return environment(keysOf(settings));
     }
 
-    private RaftSurroundings environment(DataKeys own) {
-        return new RaftSurroundings(System::nanoTime, network, tuning, own, Optional.empty());
+    private RaftEnvironment environment(DataKeys own) {
+        return new RaftEnvironment(System::nanoTime, network, tuning, own, Optional.empty());
     }
 
     /** The data keys of a member, which outlive it; a new one gets those of the first. */
@@ -282,14 +282,14 @@ public final class TestCluster implements AutoCloseable {
 
     /** Commits, whoever leads: tries again until it is applied. */
     public CommitOutcome.Applied commitSurely(String nodeId, String name) {
-        return (CommitOutcome.Applied) await("a commit").atMost(PATIENCE)
+        return (CommitOutcome.Applied) await("a commit").atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5))
                 .ignoreException(NoSuchElementException.class)
                 .until(() -> commit(nodeId, name), CommitOutcome.Applied.class::isInstance);
     }
 
     public static CommitOutcome outcome(CompletableFuture<CommitOutcome> future) throws Exception {
-        return future.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+        return future.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Commits until the log of a member begins after that index. */
@@ -304,7 +304,7 @@ public final class TestCluster implements AutoCloseable {
     public void awaitEqual() throws Exception {
         ClusterState wanted = leader().feed().current();
         for (RaftMember member : members) {
-            ClusterState state = member.feed().awaitIndex(wanted.index(), PATIENCE);
+            ClusterState state = member.feed().awaitIndex(wanted.index(), TIMEOUT);
             assertThat(contents(state)).isEqualTo(contents(wanted));
         }
     }
@@ -314,13 +314,13 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public static void awaitTrue(String what, BooleanSupplier condition) {
-        await(what).atMost(PATIENCE)
+        await(what).atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(5))
                 .until(condition::getAsBoolean);
     }
 
-    public static boolean restored(Optional<Change> change) {
-        return change.map(Change::delta).filter(StateDelta::restored).isPresent();
+    public static boolean restored(Optional<StateChange> change) {
+        return change.map(StateChange::delta).filter(StateDelta::restored).isPresent();
     }
 }

@@ -37,7 +37,7 @@ class VoterChangesTest {
             try (ExecutorService both = Executors.newVirtualThreadPerTaskExecutor()) {
                 for (Future<?> done : List.of(both.submit(() -> admit(cluster, one)),
                         both.submit(() -> admit(cluster, two)))) {
-                    done.get(TestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                    done.get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 }
             }
             admit(cluster, one);
@@ -64,7 +64,7 @@ class VoterChangesTest {
                 .grow(2)) {
             RaftMember leader = cluster.leader();
             String nobody = "127.0.0.1:" + TestCluster.freePort();
-            assertThatThrownBy(() -> leader.admit("ghost-1", nobody, TestCluster.PATIENCE))
+            assertThatThrownBy(() -> leader.admit("ghost-1", nobody, TestCluster.TIMEOUT))
                     .isInstanceOf(MembershipException.class)
                     .hasMessageContaining("does not answer");
             assertThat(leader.voters()).hasSize(2);
@@ -81,24 +81,24 @@ class VoterChangesTest {
             cluster.stop(dead);
             TestCluster.awaitTrue("the dead one is missed",
                     () -> leader.reachableVoters(Duration.ofSeconds(1)).size() == 2);
-            assertThatThrownBy(() -> leader.release(alive.peerId(), TestCluster.PATIENCE))
+            assertThatThrownBy(() -> leader.release(alive.peerId(), TestCluster.TIMEOUT))
                     .isInstanceOf(MembershipException.class)
                     .hasMessage("can't remove member from the raft: this would result in a loss of quorum"
                             + " (1 of the 2 other managers answers)");
-            assertThatThrownBy(() -> alive.release(dead.peerId(), TestCluster.PATIENCE))
+            assertThatThrownBy(() -> alive.release(dead.peerId(), TestCluster.TIMEOUT))
                     .isInstanceOf(NotLeaderException.class);
             assertThat(leader.voters()).hasSize(3);
 
-            leader.release(dead.peerId(), TestCluster.PATIENCE);
-            leader.release(dead.peerId(), TestCluster.PATIENCE);
+            leader.release(dead.peerId(), TestCluster.TIMEOUT);
+            leader.release(dead.peerId(), TestCluster.TIMEOUT);
             cluster.forget(dead);
             assertThat(leader.voters()).extracting(Voter::peerId)
                     .containsExactlyInAnyOrder(leader.peerId(), alive.peerId());
             assertThat(cluster.commit("a", "alpha")).isInstanceOf(CommitOutcome.Applied.class);
 
-            leader.release(alive.peerId(), TestCluster.PATIENCE);
-            assertThat(alive.died().get(TestCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS).kind())
-                    .isEqualTo(DeathReason.Kind.REMOVED);
+            leader.release(alive.peerId(), TestCluster.TIMEOUT);
+            assertThat(alive.died().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS).kind())
+                    .isEqualTo(FatalReason.Kind.REMOVED);
             RaftSettings settings = cluster.settingsOf(alive);
             cluster.stop(alive);
             cluster.forget(alive);

@@ -32,10 +32,10 @@ class WipedMemberTest {
             assertThatThrownBy(() -> cluster.restart(lost)).isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("raft-meta")
                     .hasMessageContaining("join as a new manager");
-            assertThatThrownBy(() -> RaftStart.join(settings, TestCluster.CLUSTER_ID, lost.identity().groupId(), "n",
+            assertThatThrownBy(() -> RaftBootstrap.join(settings, TestCluster.CLUSTER_ID, lost.identity().groupId(), "n",
                     TestCluster.inClear()))
                     .isInstanceOf(RaftStartException.class);
-            assertThatThrownBy(() -> RaftStart.initialise(settings, "another", "n", TestCluster.inClear()))
+            assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.inClear()))
                     .isInstanceOf(RaftStartException.class);
             assertThat(settings.raftDir()).doesNotExist();
 
@@ -58,7 +58,7 @@ class WipedMemberTest {
         Files.delete(settings.dataDir().resolve("raft-identity"));
         assertThatThrownBy(() -> RaftIdentity.load(settings)).isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("raft-identity is missing");
-        assertThatThrownBy(() -> RaftStart.initialise(settings, "another", "n", TestCluster.inClear()))
+        assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.inClear()))
                 .isInstanceOf(RaftStartException.class);
         assertThat(settings.raftDir()).isNotEmptyDirectory();
     }
@@ -80,7 +80,7 @@ class WipedMemberTest {
         RaftIdentity.begin(settings);
         Files.createDirectories(settings.raftDir().resolve("half").resolve("current"));
         assertThat(RaftIdentity.load(settings)).isEmpty();
-        try (RaftMember member = RaftStart.initialise(settings, "c", "n", TestCluster.inClear())) {
+        try (RaftMember member = RaftBootstrap.initialise(settings, "c", "n", TestCluster.inClear())) {
             assertThat(RaftIdentity.load(settings)).contains(member.identity());
         }
         assertThat(settings.raftDir().resolve("half")).doesNotExist();

@@ -3,7 +3,7 @@ package dev.mure.manager.replication.vault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class KeyFileTest {
 
     @BeforeEach
     void open() throws IOException {
-        file = new KeyFile(DataFolder.open(dir), random);
+        file = new KeyFile(DataDirectory.open(dir), random);
     }
 
     @Test
@@ -116,7 +116,7 @@ class KeyFileTest {
     }
 
     @Test
-    void aFolderWithoutTheFileBelongsToAClusterThatEncryptsNothing() throws Exception {
+    void aDirectoryWithoutTheFileBelongsToAClusterThatEncryptsNothing() throws Exception {
         DataKeys keys = file.open(CLUSTER, Optional.empty());
         assertThat(keys.ring()).isEqualTo(KeyRing.empty(CLUSTER));
         keys.lockWith(new KeyLock(Optional.of(lock), 5));

@@ -27,9 +27,9 @@ class SecretTextTest {
 
     @Test
     void whatIsNoneIsToldApartFromWhatAnotherKeyHid() {
-        assertThatThrownBy(() -> text.reveal("?")).isInstanceOf(AlteredException.class);
+        assertThatThrownBy(() -> text.reveal("?")).isInstanceOf(IntegrityException.class);
         String other = new SecretText(keys(KeyRing.fresh("c", 1, random))).hide(PEM);
-        assertThatThrownBy(() -> text.reveal(other)).isInstanceOf(AlteredException.class);
+        assertThatThrownBy(() -> text.reveal(other)).isInstanceOf(IntegrityException.class);
         String newer = new SecretText(keys(KeyRing.fresh("c", 2, random))).hide(PEM);
         assertThatThrownBy(() -> text.reveal(newer)).isInstanceOf(KeyMissingException.class);
     }

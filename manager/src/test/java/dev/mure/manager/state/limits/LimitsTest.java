@@ -28,8 +28,8 @@ class LimitsTest {
                 here.put(field.getName().toLowerCase(Locale.ROOT).replace('_', '-'), text(field.get(null)));
             }
         }
-        for (RecordComponent component : Patience.class.getRecordComponents()) {
-            here.put("http-" + component.getName(), text(component.getAccessor().invoke(Patience.USUAL)));
+        for (RecordComponent component : HttpTimeouts.class.getRecordComponents()) {
+            here.put("http-" + component.getName(), text(component.getAccessor().invoke(HttpTimeouts.USUAL)));
         }
         assertThat(document()).containsExactlyEntriesOf(here);
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ExportedDefaultsTest {
 
     @Test
-    void aStoredStackIsExportedAsItWasWritten(@TempDir Path folder) throws InvalidSpecException {
+    void aStoredStackIsExportedAsItWasWritten(@TempDir Path directory) throws InvalidSpecException {
         String written = """
                 services:
                   web:
@@ -65,7 +65,7 @@ class ExportedDefaultsTest {
                     external: true
                 """;
         StackSpec.Builder stack = ComposeProject.load(new ComposeProject.Input(List.of("-"),
-                new ByteArrayInputStream(written.getBytes(StandardCharsets.UTF_8)), Map.of(), folder, List.of(),
+                new ByteArrayInputStream(written.getBytes(StandardCharsets.UTF_8)), Map.of(), directory, List.of(),
                 List.of(), true))
                 .stack("shop").toBuilder();
         for (StackService.Builder service : stack.getServicesBuilderList()) {

@@ -44,7 +44,7 @@ class ApplierTest {
 
     @Test
     void aBatchOfAnotherTermChangesNothing() {
-        Applied applied = Applier.apply(state,
+        ApplyResult applied = Applier.apply(state,
                 Batch.newBuilder().setTerm(4).addTransactions(ONE_RUNNING_TASK).build(), 5);
 
         assertThat(applied.state().index()).isZero();
@@ -59,7 +59,7 @@ class ApplierTest {
                         .setVersion(ObjectVersion.newBuilder().setServiceId("web").setVersion(9)))
                 .build();
 
-        Applied applied = Applier.apply(state,
+        ApplyResult applied = Applier.apply(state,
                 Batch.newBuilder().setTerm(1).addTransactions(stale).addTransactions(at(2, node("n4"))).build(), 1);
 
         assertThat(applied.results().getFirst()).isInstanceOf(TransactionResult.Rejected.class);
@@ -190,7 +190,7 @@ class ApplierTest {
         assertThat(state.object("s1").orElseThrow().getSuperseded()).isTrue();
         assertThat(state.objectNamed(NamedObject.KindCase.VOLUME, "db").map(NamedObject::getId)).contains("v1");
         assertThat(state.objectNamed(NamedObject.KindCase.VOLUME, "DB").map(NamedObject::getId)).contains("v2");
-        Applied removed = Applier.applyAhead(state,
+        ApplyResult removed = Applier.applyAhead(state,
                 at(3, MutationSamples.forgetObject("s2"), MutationSamples.forgetObject("s9")));
         assertThat(removed.state().objectNamed(NamedObject.KindCase.SECRET, "db")).isEmpty();
         assertThat(removed.delta().objects()).containsExactly("s2");
@@ -252,7 +252,7 @@ class ApplierTest {
     }
 
     private TransactionResult run(Transaction transaction) {
-        Applied applied = Applier.applyAhead(state, transaction);
+        ApplyResult applied = Applier.applyAhead(state, transaction);
         state = applied.state();
         return applied.results().getFirst();
     }

@@ -41,7 +41,7 @@ class RandomHistoryTest {
         for (int entry = 0; entry < 40; entry++) {
             Batch batch = batch(random);
             for (Transaction transaction : batch.getTransactionsList()) {
-                Applied step = Applier.applyAhead(ahead, transaction);
+                ApplyResult step = Applier.applyAhead(ahead, transaction);
                 sinceStart = sinceStart.merge(step.delta());
                 ahead = step.state();
             }
@@ -101,10 +101,10 @@ class RandomHistoryTest {
                 .stream()
                 .filter(task -> TaskStates.occupies(task) && !task.getServiceId().isEmpty())
                 .toList();
-        List<Demand> demands = there.stream().map(state::demandOf).toList();
+        List<ResourceDemand> demands = there.stream().map(state::demandOf).toList();
         assertThat(load.live()).isEqualTo((int) there.stream().filter(TaskStates::wanted).count());
-        assertThat(load.nanoCpus()).isEqualTo(demands.stream().mapToLong(Demand::nanoCpus).sum());
-        assertThat(load.memoryBytes()).isEqualTo(demands.stream().mapToLong(Demand::memoryBytes).sum());
+        assertThat(load.nanoCpus()).isEqualTo(demands.stream().mapToLong(ResourceDemand::nanoCpus).sum());
+        assertThat(load.memoryBytes()).isEqualTo(demands.stream().mapToLong(ResourceDemand::memoryBytes).sum());
         assertThat(load.ports().stream().collect(Collectors.toMap(port -> port, load::holders)))
                 .isEqualTo(demands.stream()
                         .flatMap(demand -> demand.ports().stream())

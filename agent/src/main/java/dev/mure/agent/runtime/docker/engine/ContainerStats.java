@@ -6,9 +6,9 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.mure.agent.runtime.ContainerRef;
-import dev.mure.agent.runtime.Readings;
-import dev.mure.agent.runtime.Readings.Reading;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.UsageSample;
+import dev.mure.agent.runtime.UsageSample.Reading;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.node.Deadline;
 import java.nio.charset.StandardCharsets;
@@ -39,7 +39,7 @@ public final class ContainerStats {
     private ContainerStats() {}
 
     /** Those that the engine has told of within the limit. */
-    public static Readings read(EngineConnection engine, List<ContainerRef> containers, Duration limit)
+    public static UsageSample read(EngineConnection engine, List<ContainerRef> containers, Duration limit)
             throws InterruptedException {
         Deadline end = Deadline.in(limit);
         Semaphore turns = new Semaphore(AT_ONCE);
@@ -68,14 +68,14 @@ public final class ContainerStats {
                     trouble = Objects.toString(Objects.requireNonNullElse(e.getCause(), e).getMessage());
                 }
             }
-            return new Readings(found, trouble);
+            return new UsageSample(found, trouble);
         } finally {
             threads.shutdownNow();
         }
     }
 
     private static Optional<Reading> read(EngineConnection engine, ContainerRef container)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         try {
             // Without one-shot the engine waits for a second look.
             return parse(engine.stream("stats", Method.GET,
@@ -90,7 +90,7 @@ public final class ContainerStats {
     }
 
     /** Empty for a container that does not run. */
-    static Optional<Reading> parse(String json) throws RuntimeFailure {
+    static Optional<Reading> parse(String json) throws ContainerRuntimeException {
         if (json.isBlank()) {
             return Optional.empty(); // It was removed while the engine looked.
         }
@@ -100,8 +100,8 @@ public final class ContainerStats {
             if (!read.isAfter(Instant.EPOCH)) {
                 return Optional.empty();
             }
-            long charged = number(stats, "memory_stats", "usage").orElseThrow(() -> new RuntimeFailure(
-                    RuntimeFailure.Kind.INFRASTRUCTURE,
+            long charged = number(stats, "memory_stats", "usage").orElseThrow(() -> new ContainerRuntimeException(
+                    ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "its container engine has no control group for memory: see the warnings of 'docker info'"));
             // Control groups of version 1 have both, and the second leaves out the groups below.
             long atHand = number(stats, "memory_stats", "stats", "total_inactive_file")
@@ -111,7 +111,7 @@ public final class ContainerStats {
                     Duration.ofNanos(number(stats, "cpu_stats", "cpu_usage", "total_usage").orElse(0L)),
                     Duration.between(Instant.EPOCH, read)));
         } catch (JsonParseException | DateTimeParseException | NumberFormatException e) {
-            throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "the figures of its container engine can't be read", e);
         }
     }

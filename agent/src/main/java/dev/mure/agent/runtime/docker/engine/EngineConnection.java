@@ -10,8 +10,8 @@ import com.github.dockerjava.transport.DockerHttpClient;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import dev.mure.agent.runtime.BoundedCall;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.TimedCall;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -115,13 +115,13 @@ public final class EngineConnection implements AutoCloseable {
     /**
      * Asks on a new connection. An engine that is shutting down takes none any more, while it still tells of ends on those that it has.
      *
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             UNREACHABLE when it does not answer
      */
-    public void requireOpen() throws RuntimeFailure, InterruptedException {
+    public void requireOpen() throws ContainerRuntimeException, InterruptedException {
         String what = "ping";
         try {
-            String _ = BoundedCall.make(what, PING_LIMIT, () -> {
+            String _ = TimedCall.make(what, PING_LIMIT, () -> {
                 try (DockerHttpClient fresh = open()) {
                     return ping(fresh);
                 }
@@ -170,13 +170,13 @@ public final class EngineConnection implements AutoCloseable {
      *            the call in words, for messages
      * @throws Refused
      *             the engine's answer, when it is an error
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             UNREACHABLE
      */
     public <T> T call(String what, Duration limit, Function<DockerClient, T> call)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         try {
-            return BoundedCall.make(what, limit, () -> call.apply(dialect().client()));
+            return TimedCall.make(what, limit, () -> call.apply(dialect().client()));
         } catch (DockerException e) {
             throw refused(e.getHttpStatus(), Objects.requireNonNullElse(e.getMessage(), ""));
         } catch (RuntimeException e) {
@@ -186,19 +186,19 @@ public final class EngineConnection implements AutoCloseable {
 
     /** A call without a useful answer. */
     public void run(String what, Duration limit, Function<DockerClient, ?> call)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         Object _ = call(what, limit, call.andThen(_ -> Boolean.TRUE));
     }
 
     /** A call whose answer comes bit by bit, read on the calling thread for as long as it takes. */
     public <T> T stream(String what, DockerHttpClient.Request.Method method, String path, Reader<T> reader)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         return stream(what, method, path, Map.of(), reader);
     }
 
     /** The same with headers. */
     public <T> T stream(String what, DockerHttpClient.Request.Method method, String path, Map<String, String> headers,
-            Reader<T> reader) throws Refused, RuntimeFailure, InterruptedException {
+            Reader<T> reader) throws Refused, ContainerRuntimeException, InterruptedException {
         try (DockerHttpClient.Response response = http.execute(DockerHttpClient.Request.builder().method(method)
                 .path(dialect().prefix() + path).putAllHeaders(headers).build())) {
             int status = response.getStatusCode();
@@ -225,14 +225,14 @@ public final class EngineConnection implements AutoCloseable {
         }
     }
 
-    private RuntimeFailure unreachable(String what, Exception e) {
+    private ContainerRuntimeException unreachable(String what, Exception e) {
         losses.incrementAndGet();
         dialect = Optional.empty();
         Throwable root = e;
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        return new RuntimeFailure(RuntimeFailure.Kind.UNREACHABLE,
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
                 "container engine at " + address + " does not answer (" + what + "): " + root.getMessage(), e);
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.agent.runtime.docker.engine;
 
-import dev.mure.agent.runtime.RuntimeFailure;
-import dev.mure.agent.runtime.RuntimeFailure.Kind;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerRuntimeException.Kind;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.node.registry.ImageName;
 import java.util.Locale;
@@ -110,13 +110,13 @@ public final class EngineErrors {
                 : Kind.INFRASTRUCTURE;
     }
 
-    public static RuntimeFailure noSuchContainer(Refused e) {
-        return new RuntimeFailure(Kind.NO_SUCH_CONTAINER, e.reason(), e);
+    public static ContainerRuntimeException noSuchContainer(Refused e) {
+        return new ContainerRuntimeException(Kind.NO_SUCH_CONTAINER, e.reason(), e);
     }
 
     /** What was no more than a question, or an order that every engine can follow. */
-    public static RuntimeFailure infrastructure(Refused e) {
-        return new RuntimeFailure(Kind.INFRASTRUCTURE, e.reason(), e);
+    public static ContainerRuntimeException infrastructure(Refused e) {
+        return new ContainerRuntimeException(Kind.INFRASTRUCTURE, e.reason(), e);
     }
 
     /** An image may be called `timeout`. */

@@ -3,7 +3,7 @@ package dev.mure.agent.runtime.docker.images;
 import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Container;
 import dev.mure.agent.runtime.ImageStore;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.agent.runtime.docker.images.PulledImages.Pulled;
@@ -37,7 +37,7 @@ public final class DockerImages implements ImageStore {
     }
 
     @Override
-    public boolean remove(String image) throws RuntimeFailure, InterruptedException {
+    public boolean remove(String image) throws ContainerRuntimeException, InterruptedException {
         Optional<Pulled> ours =
                 pulled.all().stream().filter(each -> each.image().reference().equals(image)).findFirst();
         if (ours.isEmpty()) {
@@ -58,7 +58,7 @@ public final class DockerImages implements ImageStore {
                 return false;
             }
             if (e.status() != NOT_FOUND) {
-                throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, e.reason(), e);
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, e.reason(), e);
             }
         }
         pulled.forget(ours.get());
@@ -72,7 +72,7 @@ public final class DockerImages implements ImageStore {
      */
     private record Known(String name, String id) {}
 
-    private Optional<Known> known(Pulled ours) throws Refused, RuntimeFailure, InterruptedException {
+    private Optional<Known> known(Pulled ours) throws Refused, ContainerRuntimeException, InterruptedException {
         ImageName image = ours.image();
         String byDigest = image.name() + "@" + image.version();
         Optional<InspectImageResponse> found = inspect(byDigest);
@@ -92,7 +92,7 @@ public final class DockerImages implements ImageStore {
         return Objects.requireNonNull(image.getId());
     }
 
-    private Optional<InspectImageResponse> inspect(String name) throws Refused, RuntimeFailure, InterruptedException {
+    private Optional<InspectImageResponse> inspect(String name) throws Refused, ContainerRuntimeException, InterruptedException {
         try {
             return Optional.of(
                     engine.call("inspect image " + name, ASK_LIMIT, docker -> docker.inspectImageCmd(name).exec()));
@@ -105,7 +105,7 @@ public final class DockerImages implements ImageStore {
     }
 
     /** Stopped containers count: `docker start` needs it. */
-    private boolean isInUse(Known image) throws Refused, RuntimeFailure, InterruptedException {
+    private boolean isInUse(Known image) throws Refused, ContainerRuntimeException, InterruptedException {
         return engine.call("list containers", ASK_LIMIT, docker -> docker.listContainersCmd().withShowAll(true).exec())
                 .stream()
                 .map(Container::getImageId)

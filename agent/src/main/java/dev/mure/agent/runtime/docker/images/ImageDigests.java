@@ -4,8 +4,8 @@ import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Info;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.gson.JsonObject;
-import dev.mure.agent.runtime.BoundedCall;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.TimedCall;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
@@ -38,7 +38,7 @@ public final class ImageDigests {
     }
 
     /** The image that the engine has, with the registry's digest if it knows one; empty when it does not have it. */
-    public Optional<ImageName> present(ImageName image) throws Refused, RuntimeFailure, InterruptedException {
+    public Optional<ImageName> present(ImageName image) throws Refused, ContainerRuntimeException, InterruptedException {
         return inspect(image).map(found -> exactly(image, found));
     }
 
@@ -47,7 +47,7 @@ public final class ImageDigests {
      * here: of these it is sure of what an agent pulled.
      */
     public Optional<ImageName> presentForAll(ImageName image, PulledImages pulled)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         return inspect(image).map(found -> {
             ImageName exact = exactly(image, found);
             boolean anyHasDigest = exact.digest().equals(Optional.ofNullable(found.getId()));
@@ -69,7 +69,7 @@ public final class ImageDigests {
     }
 
     private Optional<InspectImageResponse> inspect(ImageName image)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         try {
             return Optional.of(engine.call("inspect image " + image.reference(), ASK_LIMIT,
                     docker -> docker.inspectImageCmd(image.reference()).exec()));
@@ -86,9 +86,9 @@ public final class ImageDigests {
      * for first: a registry may have a stranger's image of the same name.
      *
      * @param limit for the registry's answer
-     * @throws RuntimeFailure IMAGE when every node would hear the same, else any other kind
+     * @throws ContainerRuntimeException IMAGE when every node would hear the same, else any other kind
      */
-    public Optional<String> lookUp(RegistryAccess access, Duration limit) throws RuntimeFailure, InterruptedException {
+    public Optional<String> lookUp(RegistryAccess access, Duration limit) throws ContainerRuntimeException, InterruptedException {
         try {
             Optional<ImageName> present = present(access.image());
             if (present.isPresent() && cameFromNoRegistry(present.get(), access, limit)) {
@@ -96,19 +96,19 @@ public final class ImageDigests {
             }
             return Optional.of(ask(access, access.image(), limit));
         } catch (Refused e) {
-            RuntimeFailure failure = access.failure(e.reason());
+            ContainerRuntimeException failure = access.failure(e.reason());
             if (asksMirrorsOnly(access)) {
-                throw new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE,
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                         "the mirror of a container engine that looks no further says: " + failure.reason(), e);
             }
             throw access.mayDifferElsewhere(e.reason())
-                    ? new RuntimeFailure(RuntimeFailure.Kind.INFRASTRUCTURE, failure.reason(), e)
+                    ? new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, failure.reason(), e)
                     : failure;
         }
     }
 
     /** The platforms of an image with a digest, as its registry lists them. Engines list none for a single OCI manifest. */
-    List<ImagePlatform> platforms(RegistryAccess access, Duration limit) throws RuntimeFailure, InterruptedException {
+    List<ImagePlatform> platforms(RegistryAccess access, Duration limit) throws ContainerRuntimeException, InterruptedException {
         if (platforms.get(access.image()).isEmpty()) {
             try {
                 String _ = ask(access, access.image(), limit);
@@ -120,7 +120,7 @@ public final class ImageDigests {
     }
 
     /** Whether a pull may find what this engine says is not there. */
-    private boolean asksMirrorsOnly(RegistryAccess access) throws RuntimeFailure, InterruptedException {
+    private boolean asksMirrorsOnly(RegistryAccess access) throws ContainerRuntimeException, InterruptedException {
         try {
             return access.isOfHub()
                     && engine.call("version", ASK_LIMIT, _ -> engine.version())
@@ -138,7 +138,7 @@ public final class ImageDigests {
 
     /** With containerd's store local builds have digests too: only the registry knows whether it is one of its own. */
     private boolean cameFromNoRegistry(ImageName present, RegistryAccess access, Duration limit)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         if (present.digest().isEmpty()) {
             return true;
         }
@@ -162,9 +162,9 @@ public final class ImageDigests {
     }
 
     private String ask(RegistryAccess access, ImageName image, Duration limit)
-            throws Refused, RuntimeFailure, InterruptedException {
+            throws Refused, ContainerRuntimeException, InterruptedException {
         record Answer(Optional<String> digest, Optional<Refused> refused) {}
-        Answer answer = BoundedCall.make("the registry of " + image.reference(), limit, () -> {
+        Answer answer = TimedCall.make("the registry of " + image.reference(), limit, () -> {
             try {
                 return new Answer(Optional.of(engine.stream("look up " + image.reference(), Method.GET,
                         "/distribution/" + image.name() + (image.digest().isPresent() ? "@" : ":") + image.version()

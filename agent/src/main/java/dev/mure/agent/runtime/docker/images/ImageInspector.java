@@ -2,8 +2,8 @@ package dev.mure.agent.runtime.docker.images;
 
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.gson.JsonObject;
-import dev.mure.agent.runtime.BoundedCall;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.TimedCall;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
@@ -41,7 +41,7 @@ public final class ImageInspector {
      * @return empty if the engine does not have an image without a digest
      */
     public Optional<ImageDetails> describe(RegistryAccess access, Duration limit)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
         if (image.digest().isEmpty()) {
             Optional<ImageDetails> own = local(image.reference(), limit);
@@ -69,7 +69,7 @@ public final class ImageInspector {
         return Optional.of(details.build());
     }
 
-    private boolean wasPulled(ImageName image) throws RuntimeFailure, InterruptedException {
+    private boolean wasPulled(ImageName image) throws ContainerRuntimeException, InterruptedException {
         try {
             return digests.presentForAll(image, pulled).flatMap(ImageName::digest).isPresent();
         } catch (Refused e) {
@@ -78,28 +78,28 @@ public final class ImageInspector {
     }
 
     /** Describes the image that a container was created from. */
-    public Optional<ImageDetails> ofContainer(String id, Duration limit) throws RuntimeFailure, InterruptedException {
+    public Optional<ImageDetails> ofContainer(String id, Duration limit) throws ContainerRuntimeException, InterruptedException {
         Optional<JsonObject> container = get("/containers/" + id + "/json", limit);
         return container.isEmpty() ? Optional.empty() : local(ImageJson.text(container.get(), "Image"), limit);
     }
 
-    private Optional<ImageDetails> local(String image, Duration limit) throws RuntimeFailure, InterruptedException {
+    private Optional<ImageDetails> local(String image, Duration limit) throws ContainerRuntimeException, InterruptedException {
         return get("/images/" + image + "/json", limit).map(ImageJson::details);
     }
 
     /** Empty where only the engine gets through to the registry. The first task then reports the volumes. */
     private Optional<ImageDetails> remote(RegistryAccess access, Duration limit) throws InterruptedException {
         try {
-            return BoundedCall.make("the registry of " + access.image().reference(), limit,
+            return TimedCall.make("the registry of " + access.image().reference(), limit,
                     () -> fromAnyEndpoint(access, limit));
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             log.info("Cannot read the configuration of image {}: {}", access.image().reference(), e.reason());
             return Optional.empty();
         }
     }
 
     private Optional<ImageDetails> fromAnyEndpoint(RegistryAccess access, Duration limit)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
         Optional<JsonObject> info = get("/info", limit);
         String reason = "the engine reaches the registry through a proxy";
@@ -116,11 +116,11 @@ public final class ImageInspector {
         } catch (IOException | IllegalArgumentException e) {
             reason = e.toString();
         }
-        throw new RuntimeFailure(RuntimeFailure.Kind.REGISTRY, reason);
+        throw new ContainerRuntimeException(ContainerRuntimeException.Kind.REGISTRY, reason);
     }
 
-    private Optional<JsonObject> get(String path, Duration limit) throws RuntimeFailure, InterruptedException {
-        return BoundedCall.make("GET " + path, limit, () -> {
+    private Optional<JsonObject> get(String path, Duration limit) throws ContainerRuntimeException, InterruptedException {
+        return TimedCall.make("GET " + path, limit, () -> {
             try {
                 return Optional.of(engine.stream("GET " + path, Method.GET, path,
                         response -> ImageJson.parse(response.getBody().readAllBytes())));

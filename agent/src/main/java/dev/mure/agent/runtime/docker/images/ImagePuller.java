@@ -4,7 +4,7 @@ import com.github.dockerjava.transport.DockerHttpClient;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonStreamParser;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.node.registry.ImageName;
 import java.io.IOException;
@@ -60,11 +60,11 @@ public final class ImagePuller {
      *            to its registry
      * @param silence
      *            told that nothing is heard of the registry, and an empty line when something is
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             IMAGE when the registry says that it does not exist or may not be read, REGISTRY when that is busy or out of reach,
      *             INFRASTRUCTURE for all other trouble on the way, UNREACHABLE when it is the engine that does not answer
      */
-    public void pull(RegistryAccess access, Consumer<String> silence) throws RuntimeFailure, InterruptedException {
+    public void pull(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
         slots.acquire();
         try {
@@ -88,7 +88,7 @@ public final class ImagePuller {
 
     /** From an index the engine takes a foreign image only when it is told which. */
     private Optional<String> pullEmulated(RegistryAccess access, Optional<String> nativeError, Consumer<String> silence)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         // In reverse order, 64-bit architectures come before their 32-bit predecessors.
         for (String architecture : emulators.architectures().reversed()) {
             Optional<String> error = pullWhileItProgresses(access, "linux/" + architecture, silence);
@@ -101,7 +101,7 @@ public final class ImagePuller {
 
     /** @param platform empty for the engine's own */
     private Optional<String> pullWhileItProgresses(RegistryAccess access, String platform, Consumer<String> silence)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
         long began = System.nanoTime();
         boolean heard = false;
@@ -132,7 +132,7 @@ public final class ImagePuller {
             }
         } catch (ExecutionException e) {
             switch (e.getCause()) {
-                case RuntimeFailure failure -> throw failure;
+                case ContainerRuntimeException failure -> throw failure;
                 case null, default -> throw new IllegalStateException(e.getCause());
             }
         } finally {
@@ -142,7 +142,7 @@ public final class ImagePuller {
 
     /** The error that the engine reported, if any. */
     private Optional<String> request(RegistryAccess access, String platform, AtomicLong lastProgress)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         try {
             return engine.stream("pull " + access.image().reference(), DockerHttpClient.Request.Method.POST,
                     path(access.image(), platform), access.headers(), response -> {

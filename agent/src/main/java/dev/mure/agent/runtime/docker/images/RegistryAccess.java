@@ -1,7 +1,7 @@
 package dev.mure.agent.runtime.docker.images;
 
 import com.google.gson.JsonObject;
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.ImageName;
@@ -78,19 +78,19 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
      *
      * @param reason in its own words
      */
-    RuntimeFailure failure(String reason) {
-        return new RuntimeFailure(EngineErrors.ofPull(image, reason), explained(reason));
+    ContainerRuntimeException failure(String reason) {
+        return new ContainerRuntimeException(EngineErrors.ofPull(image, reason), explained(reason));
     }
 
     /** Whether another node, which may have a login or the image, could do better. */
     boolean mayDifferElsewhere(String reason) {
-        return EngineErrors.ofPull(image, reason) != RuntimeFailure.Kind.IMAGE
+        return EngineErrors.ofPull(image, reason) != ContainerRuntimeException.Kind.IMAGE
                 || (!ofService && (isAbout(LOGIN_WANTED, reason) || isAbout(DENIED, reason)));
     }
 
     /** Whether the registry has no such image, as far as it tells. Some deny what they don't have, and then mention a login too. */
     boolean isUnknown(String reason) {
-        return EngineErrors.ofPull(image, reason) == RuntimeFailure.Kind.IMAGE
+        return EngineErrors.ofPull(image, reason) == ContainerRuntimeException.Kind.IMAGE
                 && (!isAbout(LOGIN_WANTED, reason) || isAbout(DENIED, reason));
     }
 
@@ -101,13 +101,13 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
 
     private String explained(String words) {
         String reason = words.strip().replaceAll("\\s*\\R\\s*", ", ");
-        RuntimeFailure.Kind kind = EngineErrors.ofPull(image, reason);
-        if (kind == RuntimeFailure.Kind.REGISTRY) {
+        ContainerRuntimeException.Kind kind = EngineErrors.ofPull(image, reason);
+        if (kind == ContainerRuntimeException.Kind.REGISTRY) {
             return "registry " + registry()
                     + (EngineErrors.isBusy(image, reason) ? " is busy (" : " is out of reach (")
                     + reason + ")";
         }
-        if (kind != RuntimeFailure.Kind.IMAGE) {
+        if (kind != ContainerRuntimeException.Kind.IMAGE) {
             return "pulling " + image.reference() + " failed: " + reason;
         }
         boolean denied = isAbout(DENIED, reason);

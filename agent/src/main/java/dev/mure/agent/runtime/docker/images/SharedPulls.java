@@ -1,6 +1,6 @@
 package dev.mure.agent.runtime.docker.images;
 
-import dev.mure.agent.runtime.RuntimeFailure;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.node.registry.StoredLogin;
 import java.time.Duration;
 import java.util.HashMap;
@@ -40,21 +40,21 @@ public final class SharedPulls {
     /** Asks the engine for an image once. */
     @FunctionalInterface
     public interface Puller {
-        public void pull(RegistryAccess access, Consumer<String> silence) throws RuntimeFailure, InterruptedException;
+        public void pull(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException;
     }
 
     /** Another login may be given more. */
     private record Wanted(String image, Optional<StoredLogin> login) {}
 
     private final Puller puller;
-    private final Patience patience;
+    private final Patience timeout;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final Map<Wanted, Pull> pulls = new HashMap<>(); // Guarded by lock, with all that is in it.
 
-    public SharedPulls(Puller puller, Patience patience) {
+    public SharedPulls(Puller puller, Patience timeout) {
         this.puller = puller;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     /** What is known of the pull of one image. */
@@ -62,7 +62,7 @@ public final class SharedPulls {
         int waiting;
         boolean underWay;
         int ended;
-        Optional<RuntimeFailure> failure = Optional.empty();
+        Optional<ContainerRuntimeException> failure = Optional.empty();
         /** In a row, of the registry. */
         int failures;
         long pausedUntilNanos = System.nanoTime();
@@ -74,11 +74,11 @@ public final class SharedPulls {
      *
      * @param registryTrouble
      *            told why that takes its time, and an empty line when it does not; the same may be told again
-     * @throws RuntimeFailure
+     * @throws ContainerRuntimeException
      *             as {@link ImagePuller#pull} does; REGISTRY only after a while
      */
     public void pull(RegistryAccess access, Consumer<String> registryTrouble)
-            throws RuntimeFailure, InterruptedException {
+            throws ContainerRuntimeException, InterruptedException {
         long since = System.nanoTime();
         lock.lockInterruptibly();
         Pull pull = join(new Wanted(access.image().reference(), access.login()));
@@ -91,7 +91,7 @@ public final class SharedPulls {
                     if (pull.failure.isEmpty()) {
                         return;
                     }
-                    boolean patient = seen - first < 2 || System.nanoTime() - since < patience.limit().toNanos();
+                    boolean patient = seen - first < 2 || System.nanoTime() - since < timeout.limit().toNanos();
                     if (pull.failures == 0 || !patient) {
                         throw again(pull.failure.get());
                     }
@@ -116,7 +116,7 @@ public final class SharedPulls {
     private Pull join(Wanted wanted) {
         long now = System.nanoTime();
         pulls.values().removeIf(known -> known.waiting == 0
-                && now - known.pausedUntilNanos > (known.failures == 0 ? 0 : patience.longestPause().toNanos()));
+                && now - known.pausedUntilNanos > (known.failures == 0 ? 0 : timeout.longestPause().toNanos()));
         Pull pull = pulls.computeIfAbsent(wanted, _ -> new Pull());
         pull.waiting++;
         return pull;
@@ -127,7 +127,7 @@ public final class SharedPulls {
             throws InterruptedException {
         pull.underWay = true;
         lock.unlock();
-        Optional<RuntimeFailure> failure = Optional.empty();
+        Optional<ContainerRuntimeException> failure = Optional.empty();
         boolean ended = false;
         try {
             puller.pull(access, trouble -> {
@@ -141,7 +141,7 @@ public final class SharedPulls {
                 registryTrouble.accept(trouble);
             });
             ended = true;
-        } catch (RuntimeFailure e) {
+        } catch (ContainerRuntimeException e) {
             failure = Optional.of(e);
             ended = true;
         } finally {
@@ -154,25 +154,25 @@ public final class SharedPulls {
         }
     }
 
-    private void note(Pull pull, Optional<RuntimeFailure> failure) {
+    private void note(Pull pull, Optional<ContainerRuntimeException> failure) {
         pull.ended++;
         pull.failure = failure;
-        boolean passes = failure.filter(known -> known.kind() == RuntimeFailure.Kind.REGISTRY).isPresent();
+        boolean passes = failure.filter(known -> known.kind() == ContainerRuntimeException.Kind.REGISTRY).isPresent();
         pull.failures = passes ? pull.failures + 1 : 0;
         if (pull.failures == 1) {
             log.warn("Waiting for a registry: {}", pull.failure.get().reason());
         }
-        pull.trouble = passes ? failure.map(RuntimeFailure::reason).orElse("") + AGAIN : "";
+        pull.trouble = passes ? failure.map(ContainerRuntimeException::reason).orElse("") + AGAIN : "";
         pull.pausedUntilNanos = System.nanoTime() + (passes ? pauseNanos(pull.failures) : 0);
     }
 
     private long pauseNanos(int failures) {
-        return Math.min(patience.firstPause().toNanos() << Math.min(failures - 1, 20),
-                patience.longestPause().toNanos());
+        return Math.min(timeout.firstPause().toNanos() << Math.min(failures - 1, 20),
+                timeout.longestPause().toNanos());
     }
 
     /** For each task one of its own. */
-    private static RuntimeFailure again(RuntimeFailure failure) {
-        return new RuntimeFailure(failure.kind(), failure.reason(), failure);
+    private static ContainerRuntimeException again(ContainerRuntimeException failure) {
+        return new ContainerRuntimeException(failure.kind(), failure.reason(), failure);
     }
 }

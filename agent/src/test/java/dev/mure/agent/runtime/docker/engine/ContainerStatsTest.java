@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.agent.runtime.ContainerRef;
-import dev.mure.agent.runtime.Readings;
-import dev.mure.agent.runtime.Readings.Reading;
+import dev.mure.agent.runtime.UsageSample;
+import dev.mure.agent.runtime.UsageSample.Reading;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -59,14 +59,14 @@ class ContainerStatsTest {
     }
 
     @Test
-    void anEngineThatHangsIsWaitedForNoLongerThanTheLimit(@TempDir Path folder) throws Exception {
-        Path socket = folder.resolve("engine.sock");
+    void anEngineThatHangsIsWaitedForNoLongerThanTheLimit(@TempDir Path directory) throws Exception {
+        Path socket = directory.resolve("engine.sock");
         try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
                 EngineConnection engine = new EngineConnection("unix://" + socket)) {
             silent.bind(UnixDomainSocketAddress.of(socket));
 
             assertThat(ContainerStats.read(engine, List.of(new ContainerRef("task", "id")), Duration.ofMillis(200)))
-                    .isEqualTo(new Readings(Map.of(), "its container engine did not answer in time"));
+                    .isEqualTo(new UsageSample(Map.of(), "its container engine did not answer in time"));
         }
     }
 }

@@ -2,7 +2,7 @@ package dev.mure.agent.runtime.docker.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.agent.runtime.RuntimeFailure.Kind;
+import dev.mure.agent.runtime.ContainerRuntimeException.Kind;
 import dev.mure.node.registry.ImageName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

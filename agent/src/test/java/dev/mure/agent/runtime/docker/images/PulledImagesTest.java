@@ -12,10 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 class PulledImagesTest {
 
     @Test
-    void whatTheFirstBuildWroteIsOpenedWhole(@TempDir Path folder) throws IOException {
+    void whatTheFirstBuildWroteIsOpenedWhole(@TempDir Path directory) throws IOException {
         String first = "127.0.0.1:5000/app:1@sha256:" + "a".repeat(64);
         String second = "127.0.0.1:5000/app:2@sha256:" + "b".repeat(64);
-        Path file = folder.resolve("pulled-images");
+        Path file = directory.resolve("pulled-images");
         Files.writeString(file, "tag " + first + "\ndigest " + second + "\n");
 
         assertThat(PulledImages.open(file).all())

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.RuntimeFailure;
-import dev.mure.agent.runtime.RuntimeFailure.Kind;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerRuntimeException.Kind;
 import dev.mure.agent.runtime.docker.images.SharedPulls.Patience;
 import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
@@ -30,13 +30,13 @@ class SharedPullsTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final Duration NEVER = Duration.ofHours(1);
-    private final RuntimeFailure busy = new RuntimeFailure(Kind.REGISTRY, "registry r is busy");
+    private final ContainerRuntimeException busy = new ContainerRuntimeException(Kind.REGISTRY, "registry r is busy");
 
     private final ExecutorService tasks = Executors.newVirtualThreadPerTaskExecutor();
     private final AtomicInteger asked = new AtomicInteger();
     /** Each lets one request get its answer. */
     private final Semaphore answers = new Semaphore(0);
-    private final AtomicReference<Optional<RuntimeFailure>> answer = new AtomicReference<>(Optional.empty());
+    private final AtomicReference<Optional<ContainerRuntimeException>> answer = new AtomicReference<>(Optional.empty());
     private final List<String> told = new CopyOnWriteArrayList<>();
 
     @AfterEach
@@ -48,7 +48,7 @@ class SharedPullsTest {
         return new SharedPulls(this::ask, new Patience(firstPause, longestPause, limit));
     }
 
-    private void ask(RegistryAccess access, Consumer<String> silence) throws RuntimeFailure, InterruptedException {
+    private void ask(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException {
         asked.incrementAndGet();
         answers.acquire();
         if (answer.get().isPresent()) {
@@ -126,7 +126,7 @@ class SharedPullsTest {
     @Test
     void whatOnlyAnotherImageMendsIsToldToAllAtOnce() {
         SharedPulls pulls = pulls(NEVER, NEVER, NEVER);
-        answer.set(Optional.of(new RuntimeFailure(Kind.IMAGE, "No such image")));
+        answer.set(Optional.of(new ContainerRuntimeException(Kind.IMAGE, "No such image")));
         List<Future<?>> waiting = List.of(task(pulls, "ann"), task(pulls, "ann"));
         await().atMost(SOON).until(() -> told.size() == 2);
         answers.release();
@@ -139,8 +139,8 @@ class SharedPullsTest {
         SharedPulls pulls = pulls(Duration.ofMillis(1), Duration.ofMillis(2), Duration.ofMillis(20));
         answer.set(Optional.of(busy));
         answers.release(100_000);
-        assertThatExceptionOfType(RuntimeFailure.class).isThrownBy(() -> pulls.pull(access("ann"), told::add))
-                .withMessage("registry r is busy").extracting(RuntimeFailure::kind).isEqualTo(Kind.REGISTRY);
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> pulls.pull(access("ann"), told::add))
+                .withMessage("registry r is busy").extracting(ContainerRuntimeException::kind).isEqualTo(Kind.REGISTRY);
         assertThat(asked).hasValueGreaterThan(1);
     }
 }

@@ -14,25 +14,25 @@ import java.util.stream.Collectors;
 /** The way to Mure from wherever things stand, so a run that was cut off needs no memory. */
 public final class ImportPlan {
 
-    private final SwarmSide swarm;
-    private final MureSide mure;
-    private final Findings findings = new Findings();
-    private final Machines machines;
-    private final Belongings belongings;
-    private final List<Step> steps = new ArrayList<>();
+    private final SwarmInventory swarm;
+    private final MureInventory mure;
+    private final PlanFindings findings = new PlanFindings();
+    private final NodeMapping machines;
+    private final ImportDependencies belongings;
+    private final List<ImportStep> steps = new ArrayList<>();
     private final List<UpdateNodeRequest> labels;
 
     /** @param wanted names of services or stacks; empty for all */
-    public ImportPlan(SwarmSide swarm, MureSide mure, List<String> wanted) {
+    public ImportPlan(SwarmInventory swarm, MureInventory mure, List<String> wanted) {
         this.swarm = swarm;
         this.mure = mure;
-        this.machines = new Machines(swarm, mure);
-        this.belongings = new Belongings(swarm, mure, findings);
+        this.machines = new NodeMapping(swarm, mure);
+        this.belongings = new ImportDependencies(swarm, mure, findings);
         List<String> staying = new ArrayList<>();
         // What was begun does not answer, so it goes first.
-        Groups.of(swarm, wanted, findings).stream().sorted(Comparator.comparing(group -> !isBegun(group)))
+        MigrationGroups.of(swarm, wanted, findings).stream().sorted(Comparator.comparing(group -> !isBegun(group)))
                 .forEach(group -> {
-                    List<String> reasons = isBegun(group) ? List.of() : new Unmovable(swarm, machines).reasons(group);
+                    List<String> reasons = isBegun(group) ? List.of() : new UnsupportedServices(swarm, machines).reasons(group);
                     if (reasons.isEmpty()) {
                         plan(group);
                     }
@@ -40,8 +40,8 @@ public final class ImportPlan {
                     reasons.forEach(reason -> staying.add(reason + "; staying in the swarm: " + names));
                 });
         swarm.unreadable().stream()
-                .filter(service -> wanted.isEmpty() || wanted.stream().anyMatch(name -> Groups.isMeant(service, name)))
-                .forEach(service -> staying.add(Unmovable.reason(service) + "; it stays in the swarm"));
+                .filter(service -> wanted.isEmpty() || wanted.stream().anyMatch(name -> MigrationGroups.isMeant(service, name)))
+                .forEach(service -> staying.add(UnsupportedServices.reason(service) + "; it stays in the swarm"));
         // They block a run only if they were asked for by name, or if nothing else is left to move.
         staying.forEach(wanted.isEmpty() && !steps.isEmpty() ? findings::note : findings::obstacle);
         if (!steps.isEmpty()) {
@@ -53,7 +53,7 @@ public final class ImportPlan {
         labels = steps.isEmpty() ? List.of() : machines.labels(findings);
     }
 
-    public List<Step> steps() {
+    public List<ImportStep> steps() {
         return List.copyOf(steps);
     }
 
@@ -62,7 +62,7 @@ public final class ImportPlan {
         return labels;
     }
 
-    public Findings findings() {
+    public PlanFindings findings() {
         return findings;
     }
 
@@ -73,16 +73,16 @@ public final class ImportPlan {
 
     private void plan(List<SwarmService> group) {
         boolean begun = isBegun(group);
-        List<Move> moves = new ArrayList<>();
-        List<Move> fresh = new ArrayList<>();
+        List<ServiceMove> moves = new ArrayList<>();
+        List<ServiceMove> fresh = new ArrayList<>();
         for (SwarmService service : group) {
-            Inspection inspection = new Inspection(swarm, machines, findings, service);
+            SwarmServiceInspector inspection = new SwarmServiceInspector(swarm, machines, findings, service);
             Optional<ImportView> there = mure.importOf(service);
             if (mure.has(service, Arrival.Phase.DONE)) {
                 checkArrived(service);
             } else if (there.isPresent() && begun) {
                 List<String> nodes = there.get().getArrival().getNodeIdsList().stream().map(machines::swarmId).toList();
-                moves.add(new Move(service, nodes, machines.names(nodes), nodes.isEmpty() && inspection.isFinished()));
+                moves.add(new ServiceMove(service, nodes, machines.names(nodes), nodes.isEmpty() && inspection.isFinished()));
             } else if (service.isParked()) {
                 findings.note(service.name() + ": was moved, and is in Mure no longer; to run it in the swarm: "
                         + swarm.wayBack(service));
@@ -93,10 +93,10 @@ public final class ImportPlan {
         }
         moves.addAll(fresh);
         if (!moves.isEmpty()) {
-            List<SwarmService> services = Move.services(fresh);
+            List<SwarmService> services = ServiceMove.services(fresh);
             belongings.checkSecrets(services);
-            steps.add(new Step(moves, begun, belongings.networks(services), belongings.configs(services),
-                    fresh.stream().map(new Translation(swarm, machines, findings)::of).toList()));
+            steps.add(new ImportStep(moves, begun, belongings.networks(services), belongings.configs(services),
+                    fresh.stream().map(new ServiceTranslator(swarm, machines, findings)::of).toList()));
         }
     }
 

@@ -1,14 +1,14 @@
 package dev.mure.cli.command.lab.fault;
 
 import dev.mure.cli.command.lab.fault.NodeCondition.Life;
-import dev.mure.cli.command.lab.fault.Sight.Shown;
+import dev.mure.cli.command.lab.fault.LabSnapshot.Shown;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 
 /** Something that people should see, and how to tell whether they do. */
-public record Expectation(String text, Predicate<Sight> seenIn) {
+public record Expectation(String text, Predicate<LabSnapshot> seenIn) {
 
     /** What follows from all that is in force. Of a node whose fate depends on who wins an election nothing is expected. */
     public static List<Expectation> of(List<NodeCondition> nodes) {

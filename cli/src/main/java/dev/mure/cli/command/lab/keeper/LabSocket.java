@@ -1,6 +1,6 @@
 package dev.mure.cli.command.lab.keeper;
 
-import dev.mure.cli.process.CommandFailure;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.lab.ClusterFolder;
 import dev.mure.lab.LabFailure;
@@ -29,9 +29,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /** The way from commands to the process that keeps a lab: a socket in the lab's folder, which only its user may enter. */
-public record LabSocket(Path folder) {
+public record LabSocket(Path directory) {
     /** An order may have to wait for the lab's start. */
-    private static final Duration PATIENCE = Duration.ofMinutes(4);
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
     /** What the names of a lab's folders begin with. Each start has another, so what clears away the last one can't touch it. */
     static String prefix(String lab) {
@@ -41,16 +41,16 @@ public record LabSocket(Path folder) {
     /** Those of this user's labs of that name which answer. What is left of others is removed. */
     public static List<LabSocket> find(String lab) {
         List<LabSocket> found = new ArrayList<>();
-        try (DirectoryStream<Path> folders =
+        try (DirectoryStream<Path> directories =
                 Files.newDirectoryStream(ClusterFolder.PARENT.toRealPath(), prefix(lab) + "*")) {
-            for (Path folder : folders) {
-                LabSocket socket = new LabSocket(folder);
+            for (Path directory : directories) {
+                LabSocket socket = new LabSocket(directory);
                 if (socket.isOwn() && socket.answersOrIsSwept()) {
                     found.add(socket);
                 }
             }
         } catch (IOException | LabFailure e) {
-            throw new CommandFailure(ExitCode.FAILURE,
+            throw new CommandException(ExitCode.FAILURE,
                     "cannot look for labs in " + ClusterFolder.PARENT + ": " + e.getMessage());
         }
         return found;
@@ -58,8 +58,8 @@ public record LabSocket(Path folder) {
 
     private boolean isOwn() throws IOException {
         try {
-            return Files.isDirectory(folder, LinkOption.NOFOLLOW_LINKS)
-                    && Files.getOwner(folder, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(Path.of("/proc/self")));
+            return Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
+                    && Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(Path.of("/proc/self")));
         } catch (NoSuchFileException e) {
             return false;
         }
@@ -69,7 +69,7 @@ public record LabSocket(Path folder) {
         try (SocketChannel _ = SocketChannel.open(address())) {
             return true;
         } catch (ConnectException e) {
-            ClusterFolder.sweep(folder);
+            ClusterFolder.sweep(directory);
             return false;
         } catch (SocketException e) {
             // No socket yet, or none any more.
@@ -78,12 +78,12 @@ public record LabSocket(Path folder) {
     }
 
     private UnixDomainSocketAddress address() {
-        return UnixDomainSocketAddress.of(folder.resolve("lab.sock"));
+        return UnixDomainSocketAddress.of(directory.resolve("lab.sock"));
     }
 
     /** It gets its name only when it listens, lest it is taken for abandoned. */
     ServerSocketChannel listen() throws IOException {
-        Path early = folder.resolve("new.sock");
+        Path early = directory.resolve("new.sock");
         ServerSocketChannel door =
                 ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(early));
         Files.move(early, address().getPath());
@@ -91,39 +91,39 @@ public record LabSocket(Path folder) {
     }
 
     /** Gives an order, in words without blanks. A refusal is thrown. */
-    public Answer ask(List<String> order) {
-        FutureTask<Answer> exchange = new FutureTask<>(() -> exchange(order));
+    public LabResponse ask(List<String> order) {
+        FutureTask<LabResponse> exchange = new FutureTask<>(() -> exchange(order));
         Thread.ofPlatform().daemon().start(exchange);
         try {
-            return exchange.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            return exchange.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw e.getCause() instanceof CommandFailure refusal
+            throw e.getCause() instanceof CommandException refusal
                     ? refusal
-                    : new CommandFailure(ExitCode.OUTCOME_UNKNOWN, "the lab in " + folder + " did not answer");
+                    : new CommandException(ExitCode.OUTCOME_UNKNOWN, "the lab in " + directory + " did not answer");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CommandFailure(ExitCode.INTERRUPTED, "interrupted");
+            throw new CommandException(ExitCode.INTERRUPTED, "interrupted");
         }
     }
 
-    private Answer exchange(List<String> order) throws IOException {
+    private LabResponse exchange(List<String> order) throws IOException {
         try (SocketChannel connection = SocketChannel.open(address())) {
             new DataOutputStream(Channels.newOutputStream(connection)).writeUTF(String.join(" ", order));
             DataInputStream in = new DataInputStream(Channels.newInputStream(connection));
             if (!in.readBoolean()) {
-                throw new CommandFailure(ExitCode.FAILURE, in.readUTF());
+                throw new CommandException(ExitCode.FAILURE, in.readUTF());
             }
-            return new Answer(in.readUTF(), in.readUTF(), in.readUTF());
+            return new LabResponse(in.readUTF(), in.readUTF(), in.readUTF());
         }
     }
 
     /** The other end of {@link #ask}. */
-    static void answer(SocketChannel connection, Function<List<String>, Answer> keeper) {
+    static void answer(SocketChannel connection, Function<List<String>, LabResponse> keeper) {
         try (connection) {
             String order = new DataInputStream(Channels.newInputStream(connection)).readUTF();
             DataOutputStream out = new DataOutputStream(Channels.newOutputStream(connection));
             try {
-                Answer answer = keeper.apply(List.of(order.split(" ")));
+                LabResponse answer = keeper.apply(List.of(order.split(" ")));
                 out.writeBoolean(true);
                 out.writeUTF(answer.text());
                 out.writeUTF(answer.json());

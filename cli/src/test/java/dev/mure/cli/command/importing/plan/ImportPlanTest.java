@@ -29,9 +29,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** What is to move to Mure, and what speaks against it. */
 class ImportPlanTest {
 
-    private final TwoSides sides = new TwoSides();
+    private final ImportFixture sides = new ImportFixture();
 
-    private static Arguments row(String line, Consumer<TwoSides> given) {
+    private static Arguments row(String line, Consumer<ImportFixture> given) {
         return arguments(line, given);
     }
 
@@ -58,7 +58,7 @@ class ImportPlanTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource
-    void obstacles(String line, Consumer<TwoSides> given) {
+    void obstacles(String line, Consumer<ImportFixture> given) {
         given.accept(sides);
         assertThat(sides.plan().findings().blockers(true)).singleElement().asString().contains(line);
     }
@@ -74,9 +74,9 @@ class ImportPlanTest {
         ImportPlan plan = sides.plan();
 
         assertThat(plan.findings().blockers(false)).isEmpty();
-        assertThat(plan.steps()).flatMap(Step::services).map(request -> request.getSpec().getName())
+        assertThat(plan.steps()).flatMap(ImportStep::services).map(request -> request.getSpec().getName())
                 .containsExactly("db", "plain");
-        assertThat(plan.steps()).flatMap(Step::networks).isEmpty();
+        assertThat(plan.steps()).flatMap(ImportStep::networks).isEmpty();
         assertThat(plan.findings().notes(false)).satisfiesExactly(
                 note -> assertThat(note).contains("macvlan").endsWith("staying in the swarm: camera"),
                 note -> assertThat(note).contains("not a kind of check").endsWith("staying in the swarm: odd"),
@@ -109,9 +109,9 @@ class ImportPlanTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource
-    void risks(String line, Consumer<TwoSides> given) {
+    void risks(String line, Consumer<ImportFixture> given) {
         given.accept(sides);
-        Findings findings = sides.plan().findings();
+        PlanFindings findings = sides.plan().findings();
         assertThat(findings.blockers(false)).singleElement().asString().contains(line, "--force");
         assertThat(findings.blockers(true)).isEmpty();
         assertThat(findings.notes(true)).anyMatch(note -> note.contains(line));

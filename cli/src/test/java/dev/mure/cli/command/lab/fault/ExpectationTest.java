@@ -3,7 +3,7 @@ package dev.mure.cli.command.lab.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.command.lab.fault.NodeCondition.Life;
-import dev.mure.cli.command.lab.fault.Sight.Shown;
+import dev.mure.cli.command.lab.fault.LabSnapshot.Shown;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -21,7 +21,7 @@ class ExpectationTest {
             Map.of("m1", Shown.UNREACHABLE, "m2", Shown.REACHABLE, "m3", Shown.REACHABLE,
                     "a1", Shown.READY, "a2", Shown.DOWN);
 
-    private final Tally tally = new Tally();
+    private final WriteLedger tally = new WriteLedger();
 
     @Test
     void theMajorityGoesOnWithTheAgentsThatReachIt() {
@@ -71,7 +71,7 @@ class ExpectationTest {
     }
 
     private List<String> unseen(List<NodeCondition> nodes, String leader) {
-        Sight sight = new Sight(Optional.of(new Sight.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
+        LabSnapshot sight = new LabSnapshot(Optional.of(new LabSnapshot.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
                 tally.writes(Duration.ZERO));
         return Expectation.of(nodes).stream().filter(one -> !one.seenIn().test(sight)).map(Expectation::text).toList();
     }

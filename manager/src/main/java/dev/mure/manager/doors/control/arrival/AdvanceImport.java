@@ -2,11 +2,11 @@ package dev.mure.manager.doors.control.arrival;
 
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.planning.Arrivals;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.doors.control.ObjectLookup;
+import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AdvanceImportResponse;
 import dev.mure.v1.Arrival;
@@ -21,14 +21,14 @@ import java.util.TreeSet;
 record AdvanceImport(List<String> serviceIds, Arrival.Phase phase) implements Decision<AdvanceImportResponse> {
 
     @Override
-    public Decided<AdvanceImportResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<AdvanceImportResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.require(phase == Arrival.Phase.STARTED || phase == Arrival.Phase.DONE,
                 "phase: use STARTED or DONE");
         List<Mutation> mutations = new ArrayList<>();
         for (String id : new TreeSet<>(serviceIds)) {
-            Service service = Lookup.service(pending, id);
+            Service service = ObjectLookup.service(pending, id);
             RequestChecks.require(service.hasArrival(), "service " + service.getName() + " was not imported");
-            RequestChecks.require(phase == Arrival.Phase.STARTED || !Arrivals.isHeld(service),
+            RequestChecks.require(phase == Arrival.Phase.STARTED || !ImportPhases.isHeld(service),
                     "service " + service.getName() + " is held: its next phase is STARTED");
             if (service.getArrival().getPhaseValue() < phase.getNumber()) {
                 mutations.add(Mutation.newBuilder()
@@ -36,7 +36,7 @@ record AdvanceImport(List<String> serviceIds, Arrival.Phase phase) implements De
                         .build());
             }
         }
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 AdvanceImportResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 }

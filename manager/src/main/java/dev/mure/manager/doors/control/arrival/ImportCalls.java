@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.control.arrival;
 
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
 import dev.mure.manager.doors.control.ControlMethods;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.v1.ControlGrpc;
@@ -27,13 +27,13 @@ public final class ImportCalls implements ControlMethods.Subject {
     @Override
     public void addTo(ControlMethods methods) {
         methods.read(ControlGrpc.getPlanImportMethod(),
-                (request, state) -> new ImportTrial(state, stateClock.getAsLong(), ids).of(request));
+                (request, state) -> new ImportDryRun(state, stateClock.getAsLong(), ids).of(request));
         methods.write(ControlGrpc.getAdvanceImportMethod(),
                 request -> new AdvanceImport(request.getServiceIdsList(), request.getPhase()));
-        methods.list(ControlGrpc.getListImportsMethod(), (request, state) -> Page.of(
+        methods.list(ControlGrpc.getListImportsMethod(), (request, state) -> ResultPage.of(
                 state.services().stream().filter(Service::hasArrival),
-                service -> Place.of(service.getName(), service.getId()),
+                service -> PageCursor.of(service.getName(), service.getId()),
                 new ImportViews(state)::of,
-                new Page.Wanted(request.getPageSize(), request.getPageToken())));
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken())));
     }
 }

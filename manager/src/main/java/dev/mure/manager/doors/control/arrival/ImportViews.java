@@ -1,11 +1,11 @@
 package dev.mure.manager.doors.control.arrival;
 
-import dev.mure.manager.planning.Arrivals;
+import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.ClosedPorts;
 import dev.mure.manager.planning.explain.SlotName;
-import dev.mure.manager.planning.explain.TaskTrouble;
+import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ImportView;
@@ -42,7 +42,7 @@ final class ImportViews {
         if (service.getRemoved()) {
             return view.build();
         }
-        if (!Arrivals.isUnderWay(service)) {
+        if (!ImportPhases.isUnderWay(service)) {
             view.getArrivalBuilder().clearNodeIds().addAllNodeIds(nodes(service));
             return view.setProgress(Progress.GOOD).build();
         }
@@ -66,7 +66,7 @@ final class ImportViews {
     }
 
     private ImportView progress(Service service) {
-        boolean held = Arrivals.isHeld(service);
+        boolean held = ImportPhases.isHeld(service);
         List<Slot> slots = Slot.existingOf(state, service.getId());
         Optional<ImportView> open = slots.stream()
                 .flatMap(slot -> (held ? unprepared(slot) : notRunning(slot)).stream())
@@ -88,7 +88,7 @@ final class ImportViews {
     /** The swarm still serves, so there is no reason to be patient with what goes wrong. */
     private Optional<ImportView> unprepared(Slot slot) {
         Task last = slot.tasks().getLast();
-        if (last.getStatus().getState() == TaskState.TASK_STATE_READY && TaskFate.holds(state, last)) {
+        if (last.getStatus().getState() == TaskState.TASK_STATE_READY && EffectiveTaskState.holds(state, last)) {
             return Optional.empty();
         }
         return Optional.of(slot.tasks().stream()
@@ -101,7 +101,7 @@ final class ImportViews {
 
     private Optional<ImportView> notRunning(Slot slot) {
         Task last = slot.tasks().getLast();
-        if (TaskFate.runs(state, last) || TaskFate.accomplished(state, last)) {
+        if (EffectiveTaskState.runs(state, last) || EffectiveTaskState.accomplished(state, last)) {
             return Optional.empty();
         }
         if (slot.wanted().isEmpty() || last.getRestart().getInARow() >= CRASH_LOOP) {
@@ -112,7 +112,7 @@ final class ImportViews {
     }
 
     private ImportView about(Task task, Progress progress, String otherwise) {
-        String trouble = new TaskTrouble(state).orError(task);
+        String trouble = new TaskProblem(state).orError(task);
         return ImportView.newBuilder()
                 .setProgress(progress)
                 .setMessage(SlotName.of(state, task) + ": " + (trouble.isEmpty() ? otherwise : trouble))

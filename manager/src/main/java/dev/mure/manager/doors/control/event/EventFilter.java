@@ -2,7 +2,7 @@ package dev.mure.manager.doors.control.event;
 
 import dev.mure.docker.EventDocument;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /** Which events a client wants. As with Docker one of the values of each key has to fit, and of labels all. */
 record EventFilter(Map<String, List<String>> values) {
 
-    static EventFilter of(List<Label> filters) throws Refusal {
+    static EventFilter of(List<Label> filters) throws RejectedException {
         for (Label filter : filters) {
             RequestChecks.require(EventDocument.FILTERS.contains(filter.getKey())
                     || EventDocument.FILTERS_OF_ENGINES.contains(filter.getKey()),

@@ -9,7 +9,7 @@ import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.api.StreamThread;
 import dev.mure.manager.doors.control.ControlMethods;
 import dev.mure.manager.doors.streams.BlockingCall;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -88,7 +88,7 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
             } finally {
                 open.remove(changes);
             }
-        } catch (Refusal e) {
+        } catch (RejectedException e) {
             client.fail(Statuses.of(e));
         } catch (StatusException e) {
             client.fail(e);
@@ -110,7 +110,7 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
     }
 
     private void send(WatchEventsRequest request, AppliedState.Changes changes,
-            BlockingCall<Void, WatchEventsResponse> client) throws Refusal, StatusException, InterruptedException {
+            BlockingCall<Void, WatchEventsResponse> client) throws RejectedException, StatusException, InterruptedException {
         EventFilter filter = EventFilter.of(request.getFiltersList());
         Instant since = request.hasSince() ? instant("since", request.getSince()) : Instant.MIN;
         Instant until = request.hasUntil() ? instant("until", request.getUntil()) : Instant.MAX;
@@ -148,7 +148,7 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         throw Status.UNAVAILABLE.withDescription("this manager is stopping; ask another one").asException();
     }
 
-    private static Instant instant(String field, Timestamp time) throws Refusal {
+    private static Instant instant(String field, Timestamp time) throws RejectedException {
         RequestChecks.require(Timestamps.isValid(time), field + ": no time between the years 1 and 9999");
         return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
     }
@@ -169,10 +169,10 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         }
     }
 
-    private static void requireKept(ClusterState state) throws Refusal {
+    private static void requireKept(ClusterState state) throws RejectedException {
         List<Node> older = state.managersWithoutEvents();
         if (!older.isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "events: needs a newer version on "
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "events: needs a newer version on "
                     + older.stream().map(Node::getName).sorted().collect(Collectors.joining(", ")));
         }
     }

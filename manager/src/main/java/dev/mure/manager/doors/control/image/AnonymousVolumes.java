@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.control.image;
 
-import dev.mure.docker.NearestName;
+import dev.mure.docker.NameSuggestion;
 import dev.mure.docker.StackLabel;
-import dev.mure.node.ShellText;
+import dev.mure.node.ShellQuoting;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mount;
 import dev.mure.v1.ServiceSpec;
@@ -71,7 +71,7 @@ public final class AnonymousVolumes {
 
     /** A mount with a typo in its path, or one above the path, which the anonymous volume covers. */
     private Optional<String> misplaced(String path, List<Mount> mounts) {
-        String typo = NearestName.of(path, mounts.stream().map(AnonymousVolumes::target).toList());
+        String typo = NameSuggestion.of(path, mounts.stream().map(AnonymousVolumes::target).toList());
         return mounts.stream()
                 .filter(mount -> target(mount).equals(typo) || path.startsWith(target(mount) + '/'))
                 .findFirst()
@@ -94,7 +94,7 @@ public final class AnonymousVolumes {
             case COMPOSE_FILE -> "add \"" + name + ':' + path + "\" to the service's volumes and declare " + name
                     + " under the top-level volumes"
                     + (shared ? ", with name: \"" + prefix + name + "-{{.Task.Slot}}\"" : "");
-            case CREATE, UPDATE -> "use " + (syntax == Syntax.CREATE ? "--mount " : "--mount-add ") + ShellText
+            case CREATE, UPDATE -> "use " + (syntax == Syntax.CREATE ? "--mount " : "--mount-add ") + ShellQuoting
                     .quoted("type=volume,source=" + name + (shared ? "-{{.Task.Slot}}" : "") + ",target=" + path);
         };
     }

@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.control.image;
 
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.Constraints;
 import dev.mure.spec.Platforms;
@@ -38,8 +38,8 @@ public final class ImageCheck {
      * @param digest to which the image will be pinned; may be empty
      * @param override the flag with which the user can skip this check
      */
-    public static Result run(ImageRequest request, String digest, ImageSurvey survey, String override)
-            throws Refusal, InterruptedException {
+    public static Result run(ImageRequest request, String digest, ImageDetailsQuery survey, String override)
+            throws RejectedException, InterruptedException {
         ImageCheck check = new ImageCheck(request);
         Optional<ImageDetails> details = check.details(digest, survey);
         List<ImagePlatform> platforms = details.map(ImageDetails::getPlatformsList).orElse(List.of());
@@ -47,7 +47,7 @@ public final class ImageCheck {
         return new Result(details, check.lostNodes(platforms));
     }
 
-    private Optional<ImageDetails> details(String digest, ImageSurvey survey) throws InterruptedException {
+    private Optional<ImageDetails> details(String digest, ImageDetailsQuery survey) throws InterruptedException {
         ImageName named = ImageName.parse(request.task().getContainer().getImage());
         ImageName image = digest.isEmpty() ? named : named.pinnedTo(digest);
         Optional<Revision> unchanged = request.current()
@@ -64,7 +64,7 @@ public final class ImageCheck {
         return (revision.getImageDigest().isEmpty() ? named : named.pinnedTo(revision.getImageDigest())).reference();
     }
 
-    private void require(List<ImagePlatform> ofImage, String override) throws Refusal {
+    private void require(List<ImagePlatform> ofImage, String override) throws RejectedException {
         if (!anyNodeMeets(new Platforms(List.of(), ofImage))) {
             throw refusal("image " + request.task().getContainer().getImage(), ofImage,
                     "build it with 'docker build --platform " + Platforms.ofNodes(nodes.subList(0, 1))
@@ -83,8 +83,8 @@ public final class ImageCheck {
         return nodes.isEmpty() || nodes.stream().anyMatch(platforms::metBy);
     }
 
-    private Refusal refusal(String subject, List<ImagePlatform> platforms, String advice) {
-        return new Refusal(Refusal.Kind.FAILED_PRECONDITION, subject + " is for " + Platforms.names(platforms)
+    private RejectedException refusal(String subject, List<ImagePlatform> platforms, String advice) {
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, subject + " is for " + Platforms.names(platforms)
                 + ", but the nodes " + (placement.getConstraintsCount() > 0 ? "that meet the constraints " : "")
                 + "are " + Platforms.ofNodes(nodes) + "; nothing was changed: " + advice);
     }

@@ -2,12 +2,12 @@ package dev.mure.manager.doors.control.node;
 
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.enrolment.LeaveCluster;
-import dev.mure.manager.doors.forwarding.LeaderLink;
+import dev.mure.manager.doors.forwarding.LeaderClient;
 import dev.mure.manager.doors.forwarding.Quorum;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.node.Deadline;
 import dev.mure.v1.PeerGrpc;
 import dev.mure.v1.ReleaseManagerRequest;
@@ -31,16 +31,16 @@ public final class LeaveSwarm {
 
     private static final Duration PAUSE = Duration.ofMillis(25);
     /** Forced, it does not wait longer for the others. */
-    private static final Duration FORCED_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration FORCED_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration ONE_TRY = Duration.ofSeconds(5);
     /** How long the last manager waits for the agent beside it to stop its tasks. */
     private static final Duration AGENT_STOPS = Duration.ofSeconds(12);
 
     private final ReleaseManagerRequest self;
-    private final Departure departure;
+    private final LeaveActions departure;
     private final Decisions decisions;
     private final AppliedState state;
-    private final LeaderLink leader;
+    private final LeaderClient leader;
     private final Quorum quorum;
 
     /**
@@ -48,8 +48,8 @@ public final class LeaveSwarm {
      *
      * @param self who is to be released
      */
-    public LeaveSwarm(ReleaseManagerRequest self, Departure departure, Decisions decisions, AppliedState state,
-            LeaderLink leader, Quorum quorum) {
+    public LeaveSwarm(ReleaseManagerRequest self, LeaveActions departure, Decisions decisions, AppliedState state,
+            LeaderClient leader, Quorum quorum) {
         this.self = self;
         this.departure = departure;
         this.decisions = decisions;
@@ -61,13 +61,13 @@ public final class LeaveSwarm {
     /**
      * Leaves; the process ends soon after.
      *
-     * @throws Refusal if the cluster would be lost and that was not forced; this manager stays
+     * @throws RejectedException if the cluster would be lost and that was not forced; this manager stays
      */
-    public void leave(boolean force, Duration timeout) throws Refusal, InterruptedException {
+    public void leave(boolean force, Duration timeout) throws RejectedException, InterruptedException {
         departure.begin();
         if (!departure.last()) {
             refuse(departure.obstacle().or(quorum::lost), force);
-            refuse(release(force && timeout.compareTo(FORCED_PATIENCE) > 0 ? FORCED_PATIENCE : timeout), force);
+            refuse(release(force && timeout.compareTo(FORCED_TIMEOUT) > 0 ? FORCED_TIMEOUT : timeout), force);
         } else if (!force) {
             throw refusal("You are attempting to leave the swarm on a node that is participating as a manager."
                     + " Removing the last manager erases all current state of the swarm."
@@ -83,7 +83,7 @@ public final class LeaveSwarm {
      *
      * @throws NotLeadingException if so: the next leader sees to the rest
      */
-    void handOverIfMeant(String nodeId) throws Refusal, NotLeadingException, InterruptedException {
+    void handOverIfMeant(String nodeId) throws RejectedException, NotLeadingException, InterruptedException {
         if (!nodeId.equals(self.getNodeId())) {
             return;
         }
@@ -110,12 +110,12 @@ public final class LeaveSwarm {
                     && !end.isOver()) {
                 Thread.sleep(PAUSE);
             }
-        } catch (Refusal | NotLeadingException | OutcomeUnknownException e) {
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             log.warn("The agent of this node was not told to leave: {}", e.getMessage());
         }
     }
 
-    private static void refuse(Optional<String> obstacle, boolean force) throws Refusal {
+    private static void refuse(Optional<String> obstacle, boolean force) throws RejectedException {
         if (obstacle.isPresent() && !force) {
             throw refusal("You are attempting to leave the swarm on a node that is participating as a manager: "
                     + obstacle.get() + ". Use `--force` to leave all the same; the vote of this manager stays then"
@@ -123,24 +123,24 @@ public final class LeaveSwarm {
         }
     }
 
-    private static Refusal refusal(String line) {
-        return new Refusal(Refusal.Kind.FAILED_PRECONDITION, line);
+    private static RejectedException refusal(String line) {
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, line);
     }
 
     /**
      * Why it could not be released; empty if it is. To be released twice does no harm, so whatever fails is tried again; leadership may
      * come back to this manager meanwhile, and is handed over again.
      */
-    private Optional<String> release(Duration patience) throws InterruptedException {
-        Deadline end = Deadline.in(patience);
+    private Optional<String> release(Duration timeout) throws InterruptedException {
+        Deadline end = Deadline.in(timeout);
         while (true) {
             departure.handOver();
             String why;
             switch (leader.ask(PeerGrpc.getReleaseManagerMethod(), self, end.left(ONE_TRY))) {
-                case LeaderLink.Outcome.Answered<ReleaseManagerResponse>(ReleaseManagerResponse released) -> {
+                case LeaderClient.Outcome.Answered<ReleaseManagerResponse>(ReleaseManagerResponse released) -> {
                     return Optional.empty();
                 }
-                case LeaderLink.Outcome.Failed<ReleaseManagerResponse>(Status status, Metadata trailers) -> {
+                case LeaderClient.Outcome.Failed<ReleaseManagerResponse>(Status status, Metadata trailers) -> {
                     why = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
                     if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
                         return Optional.of(why);
@@ -150,7 +150,7 @@ public final class LeaveSwarm {
                         return Optional.empty();
                     }
                 }
-                case LeaderLink.Outcome.NotTaken<ReleaseManagerResponse>(String reason) -> why = reason;
+                case LeaderClient.Outcome.NotTaken<ReleaseManagerResponse>(String reason) -> why = reason;
             }
             if (end.isOver()) {
                 return Optional.of(why);

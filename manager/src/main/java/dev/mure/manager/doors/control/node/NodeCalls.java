@@ -3,7 +3,7 @@ package dev.mure.manager.doors.control.node;
 import dev.mure.manager.doors.api.KnownLeader;
 import dev.mure.manager.doors.api.Membership;
 import dev.mure.manager.doors.control.ControlMethods;
-import dev.mure.manager.doors.control.Forecasts;
+import dev.mure.manager.doors.control.Forecaster;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.v1.ControlGrpc;
@@ -22,7 +22,7 @@ public final class NodeCalls implements ControlMethods.Subject {
      * @param membership for nodes that are removed or change their role
      * @param departure for a manager that is made a worker
      */
-    public NodeCalls(Decisions decisions, Forecasts forecasts, NodeViews views, KnownLeader leadership,
+    public NodeCalls(Decisions decisions, Forecaster forecasts, NodeViews views, KnownLeader leadership,
             Membership membership,
             LeaveSwarm departure) {
         this.views = views;

@@ -1,13 +1,13 @@
 package dev.mure.manager.doors.control.node;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.doors.control.Forecasts;
-import dev.mure.manager.doors.control.Forecasts.Trial;
+import dev.mure.manager.doors.control.Forecaster;
+import dev.mure.manager.doors.control.Forecaster.Trial;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.forecast.NodeForecast;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Node;
 import dev.mure.v1.PlanNodeUpdateResponse;
@@ -18,10 +18,10 @@ import dev.mure.v1.UpdateNodeResponse;
 import java.util.Comparator;
 
 /** Says what would become of the tasks of a node that is drained, or gets other labels. */
-record NodePlans(Forecasts forecasts) {
+record NodePlans(Forecaster forecasts) {
 
     PlanNodeUpdateResponse plan(UpdateNodeRequest update)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         Trial<UpdateNodeResponse> trial = forecasts.trial(new UpdateNode(update));
         ClusterState state = trial.state();
         NodeForecast forecast = forecasts.ahead(mayGoOn -> NodeForecast.of(state, trial.decided().answer().getId(),

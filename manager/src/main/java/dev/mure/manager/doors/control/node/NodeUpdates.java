@@ -1,14 +1,14 @@
 package dev.mure.manager.doors.control.node;
 
-import dev.mure.manager.doors.api.AnsweredOnce;
+import dev.mure.manager.doors.api.IdempotentRequest;
 import dev.mure.manager.doors.api.Membership;
-import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.doors.control.ObjectLookup;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.node.Deadline;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ControlGrpc;
@@ -36,7 +36,7 @@ final class NodeUpdates {
     }
 
     UpdateNodeResponse update(UpdateNodeRequest request, Duration timeout)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         Deadline end = Deadline.in(timeout);
         if (request.getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER) {
             Optional<Node> node = decisions.commit(toDemote(request), timeout);
@@ -45,7 +45,7 @@ final class NodeUpdates {
             }
         }
         return decisions.commit(
-                new AnsweredOnce<>(ControlGrpc.getUpdateNodeMethod(), request,
+                new IdempotentRequest<>(ControlGrpc.getUpdateNodeMethod(), request,
                         new UpdateNode(request)),
                 end.left());
     }
@@ -53,16 +53,16 @@ final class NodeUpdates {
     /** Whoever is meant, if the request is a good one that was not answered before. */
     private static Decision<Optional<Node>> toDemote(UpdateNodeRequest request) {
         return (pending, now) -> {
-            if (AnsweredOnce.answered(pending, ControlGrpc.getUpdateNodeMethod(), request)) {
-                return Decided.unchanged(Optional.empty());
+            if (IdempotentRequest.answered(pending, ControlGrpc.getUpdateNodeMethod(), request)) {
+                return DecisionResult.unchanged(Optional.empty());
             }
-            Decided<UpdateNodeResponse> _ = new UpdateNode(request).decide(pending, now);
-            return Decided.unchanged(Optional.of(Lookup.node(pending, request.getNode())));
+            DecisionResult<UpdateNodeResponse> _ = new UpdateNode(request).decide(pending, now);
+            return DecisionResult.unchanged(Optional.of(ObjectLookup.node(pending, request.getNode())));
         };
     }
 
     private void takeVotes(String nodeId, Deadline end)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         List<String> votes = membership.votersOf(nodeId);
         if (!votes.isEmpty()) {
             self.handOverIfMeant(nodeId);

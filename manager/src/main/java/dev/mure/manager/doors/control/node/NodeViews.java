@@ -1,12 +1,12 @@
 package dev.mure.manager.doors.control.node;
 
 import dev.mure.manager.doors.api.KnownLeader;
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
 import dev.mure.manager.doors.control.service.ServiceQuery;
-import dev.mure.manager.doors.forwarding.LeaderLink;
+import dev.mure.manager.doors.forwarding.LeaderClient;
 import dev.mure.manager.doors.forwarding.Quorum;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ControlGrpc;
@@ -31,25 +31,25 @@ public final class NodeViews {
 
     private final String selfId;
     private final KnownLeader leadership;
-    private final LeaderLink leader;
+    private final LeaderClient leader;
     private final Quorum quorum;
 
-    public NodeViews(String selfId, KnownLeader leadership, LeaderLink leader, Quorum quorum) {
+    public NodeViews(String selfId, KnownLeader leadership, LeaderClient leader, Quorum quorum) {
         this.selfId = selfId;
         this.leadership = leadership;
         this.leader = leader;
         this.quorum = quorum;
     }
 
-    Page<NodeView> list(ClusterState state, ListNodesRequest request) throws Refusal, InterruptedException {
+    ResultPage<NodeView> list(ClusterState state, ListNodesRequest request) throws RejectedException, InterruptedException {
         String leaderId = leadership.leaderId().orElse("");
         Predicate<String> reachable = reachability(leaderId, request.getConsistency());
-        return Page.of(
+        return ResultPage.of(
                 state.nodes().stream()
                         .filter(node -> ServiceQuery.anyPrefix(request.getIdsList(), node.getId())
                                 && ServiceQuery.anyPrefix(request.getNamesList(), node.getName())),
-                node -> Place.of(node.getName(), node.getId()), node -> view(node, leaderId, reachable),
-                new Page.Wanted(request.getPageSize(), request.getPageToken()));
+                node -> PageCursor.of(node.getName(), node.getId()), node -> view(node, leaderId, reachable),
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
     }
 
     private NodeView view(Node node, String leaderId, Predicate<String> hears) {
@@ -78,7 +78,7 @@ public final class NodeViews {
         }
         var answer = leader.ask(ControlGrpc.getListNodesMethod(),
                 ListNodesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(), ASK);
-        if (answer instanceof LeaderLink.Outcome.Answered<ListNodesResponse>(ListNodesResponse seen)) {
+        if (answer instanceof LeaderClient.Outcome.Answered<ListNodesResponse>(ListNodesResponse seen)) {
             Map<String, Boolean> byId = seen.getNodesList()
                     .stream()
                     .collect(Collectors.toMap(view -> view.getNode().getId(), NodeView::getReachable, (a, b) -> a));

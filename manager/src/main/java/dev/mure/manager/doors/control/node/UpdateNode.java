@@ -3,10 +3,10 @@ package dev.mure.manager.doors.control.node;
 import dev.mure.manager.doors.api.LabelChange;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.doors.control.ObjectLookup;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.EnrolNode;
@@ -26,10 +26,10 @@ import java.util.Optional;
 public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNodeResponse> {
 
     @Override
-    public Decided<UpdateNodeResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
-        Node node = Lookup.node(pending, request.getNode());
+    public DecisionResult<UpdateNodeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Node node = ObjectLookup.node(pending, request.getNode());
         if (request.getSpecVersion() != 0 && request.getSpecVersion() != node.getSpecVersion()) {
-            throw new Refusal(Refusal.Kind.CONFLICT, "update out of sequence: node " + node.getName()
+            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: node " + node.getName()
                     + " is at version " + node.getSpecVersion() + ", not "
                     + Long.toUnsignedString(request.getSpecVersion()) + ": read it again and repeat the change");
         }
@@ -49,18 +49,18 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
             mutations.add(Mutation.newBuilder().setPutNode(changed).build());
         }
         mutations.addAll(role(pending, node, nowMillis));
-        return new Decided<>(mutations, Optional.empty(), UpdateNodeResponse.newBuilder()
+        return new DecisionResult<>(mutations, Optional.empty(), UpdateNodeResponse.newBuilder()
                 .setId(node.getId())
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }
 
-    private List<Mutation> role(ClusterState pending, Node node, long nowMillis) throws Refusal {
+    private List<Mutation> role(ClusterState pending, Node node, long nowMillis) throws RejectedException {
         return switch (request.getRole()) {
             case CERTIFICATE_ROLE_UNSPECIFIED -> List.of();
             case CERTIFICATE_ROLE_MANAGER -> isManager(node) ? List.of() : List.of(promotion(node));
             case CERTIFICATE_ROLE_WORKER -> isWorker(node) ? List.of() : demotion(pending, node, nowMillis);
-            case UNRECOGNIZED -> throw new Refusal(Refusal.Kind.INVALID,
+            case UNRECOGNIZED -> throw new RejectedException(RejectedException.Kind.INVALID,
                     "role: not known to this manager: use WORKER or MANAGER");
         };
     }
@@ -92,7 +92,7 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
         return mutations;
     }
 
-    private Node.Availability availability(Node node) throws Refusal {
+    private Node.Availability availability(Node node) throws RejectedException {
         RequestChecks.require(request.getAvailability() != Node.Availability.UNRECOGNIZED,
                 "availability: not known to this manager: use ACTIVE, PAUSE or DRAIN");
         return request.getAvailability() == Node.Availability.AVAILABILITY_UNSPECIFIED

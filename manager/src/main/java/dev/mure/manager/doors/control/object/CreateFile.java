@@ -1,9 +1,9 @@
 package dev.mure.manager.doors.control.object;
 
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;
@@ -30,7 +30,7 @@ public final class CreateFile implements Decision<CreateFileResponse> {
     }
 
     @Override
-    public Decided<CreateFileResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<CreateFileResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         KindCase kind = FileKinds.of(request.getKind());
         FileValidation.checkName(kind, request.getName());
         FileVersion version = FileVersion.newBuilder()
@@ -40,17 +40,17 @@ public final class CreateFile implements Decision<CreateFileResponse> {
         FileValidation.check(kind, request.getName(), version);
         RequestChecks.requireValid(() -> SpecValidation.checkLabels("labels", request.getLabelsList()));
         if (pending.cluster().isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet");
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet");
         }
         if (pending.objectNamed(kind, request.getName()).isPresent()) {
-            throw new Refusal(Refusal.Kind.ALREADY_EXISTS, FileReference.word(kind) + " " + request.getName()
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, FileReference.word(kind) + " " + request.getName()
                     + " already exists: use another name, or update it");
         }
         NamedObject.Builder object = NamedObject.newBuilder()
                 .setId(id)
                 .setName(request.getName())
                 .addAllLabels(request.getLabelsList().stream().sorted(Comparator.comparing(Label::getKey)).toList());
-        return new Decided<>(
+        return new DecisionResult<>(
                 List.of(put(object, kind, version)),
                 Optional.empty(),
                 CreateFileResponse.newBuilder().setId(id).setIndex(pending.index() + 1).build());

@@ -1,17 +1,17 @@
 package dev.mure.manager.doors.control.object;
 
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.network.NetworkLayouts;
-import dev.mure.manager.planning.network.TakenRanges;
-import dev.mure.manager.planning.network.TakenRanges.Taken;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.planning.network.AllocatedRanges;
+import dev.mure.manager.planning.network.AllocatedRanges.Taken;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
-import dev.mure.node.NetworkParts;
-import dev.mure.node.PacketSize;
+import dev.mure.node.SubnetLayout;
+import dev.mure.node.Mtu;
 import dev.mure.spec.ObjectValidation;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.CreateNetworkRequest;
@@ -31,17 +31,17 @@ import java.util.Set;
 public record CreateNetwork(String id, CreateNetworkRequest request) implements Decision<CreateNetworkResponse> {
 
     /** All networks are encrypted. */
-    private static final Set<String> HEEDED = Set.of(PacketSize.OPTION, "encrypted");
+    private static final Set<String> HEEDED = Set.of(Mtu.OPTION, "encrypted");
 
     @Override
-    public Decided<CreateNetworkResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<CreateNetworkResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.requireValid(
                 () -> ObjectValidation.checkNetwork(request.getName(), request.getLabelsList(), request.getNetwork()));
         Cluster cluster = pending.cluster()
-                .orElseThrow(() -> new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "this cluster is not initialised yet"));
         if (pending.objectNamed(KindCase.NETWORK, request.getName()).isPresent()) {
-            throw new Refusal(Refusal.Kind.ALREADY_EXISTS,
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
                     "network " + request.getName() + " already exists: use another name");
         }
         Optional<NamedObject> removed = pending.objects(KindCase.NETWORK).stream().filter(this::canRestore).findFirst();
@@ -49,7 +49,7 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
             Network network = removed.get().getNetwork();
             return decided(pending, removed.get().getId(), network, List.of(), List.of());
         }
-        TakenRanges taken = TakenRanges.of(pending);
+        AllocatedRanges taken = AllocatedRanges.of(pending);
         Optional<String> withoutLayout = NetworkLayouts.obstacle(pending);
         AddressRange range = range(taken, withoutLayout.isEmpty());
         List<Mutation> mutations = new ArrayList<>();
@@ -86,19 +86,19 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
         if (!request.getNetwork().getSubnet().isEmpty()) {
             return List.of();
         }
-        NetworkParts parts = new NetworkParts(range);
+        SubnetLayout parts = new SubnetLayout(range);
         String network = "network " + request.getName();
         if (withoutLayout.isPresent()) {
             return List.of(network + " has virtual IPs for " + parts.services() + " services only, because "
                     + withoutLayout.get() + ": for more, create it again when all nodes run this release");
         }
-        return request.getNetwork().getAttachable() && range.prefix() > NetworkParts.ATTACHABLE_PREFIX
+        return request.getNetwork().getAttachable() && range.prefix() > SubnetLayout.ATTACHABLE_PREFIX
                 ? List.of(network + " carries " + parts.places(1, true).count() + " tasks per node only, because few"
-                        + " ranges are free: for more, give it a /" + NetworkParts.ATTACHABLE_PREFIX + " subnet")
+                        + " ranges are free: for more, give it a /" + SubnetLayout.ATTACHABLE_PREFIX + " subnet")
                 : List.of();
     }
 
-    private Decided<CreateNetworkResponse> decided(ClusterState pending, String networkId, Network network,
+    private DecisionResult<CreateNetworkResponse> decided(ClusterState pending, String networkId, Network network,
             List<Mutation> before, List<String> capacity) {
         List<Mutation> mutations = new ArrayList<>(before);
         mutations.add(Mutation.newBuilder().setPutObject(NamedObject.newBuilder()
@@ -107,7 +107,7 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
                 .addAllLabels(sorted(request.getLabelsList()))
                 .setNetwork(network))
                 .build());
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 CreateNetworkResponse.newBuilder()
                         .setId(networkId)
                         .setIndex(pending.index() + 1)
@@ -120,12 +120,12 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
         return sorted(request.getNetwork().getOptionsList()).stream()
                 .map(Label::getKey)
                 .filter(option -> !HEEDED.contains(option))
-                .map(option -> "network " + request.getName() + ": option " + Lookup.plain(option)
+                .map(option -> "network " + request.getName() + ": option " + ObjectLookup.plain(option)
                         + " is kept and has no effect")
                 .toList();
     }
 
-    private AddressRange range(TakenRanges taken, boolean withLayout) throws Refusal {
+    private AddressRange range(AllocatedRanges taken, boolean withLayout) throws RejectedException {
         String subnet = request.getNetwork().getSubnet();
         if (subnet.isEmpty()) {
             Optional<AddressRange> large =
@@ -136,13 +136,13 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
         AddressRange range = AddressRange.parse(subnet).orElseThrow();
         Optional<Taken> other = taken.overlapping(range);
         if (other.isPresent()) {
-            throw new Refusal(Refusal.Kind.INVALID, network + range + " overlaps " + other.get().words());
+            throw new RejectedException(RejectedException.Kind.INVALID, network + range + " overlaps " + other.get().words());
         }
         return range;
     }
 
-    private Refusal full(String what) {
-        return new Refusal(Refusal.Kind.FAILED_PRECONDITION, "network " + request.getName()
+    private RejectedException full(String what) {
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + request.getName()
                 + ": no range " + what
                 + " is free on all nodes: remove networks that nobody uses, or give a smaller --subnet");
     }

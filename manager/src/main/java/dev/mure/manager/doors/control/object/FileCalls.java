@@ -1,11 +1,11 @@
 package dev.mure.manager.doors.control.object;
 
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
 import dev.mure.manager.doors.control.ControlMethods;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.FileView;
@@ -34,19 +34,19 @@ public final class FileCalls implements ControlMethods.Subject {
         methods.write(ControlGrpc.getCreateFileMethod(), request -> new CreateFile(ids.next(), request));
         methods.write(ControlGrpc.getUpdateFileMethod(), request -> new UpdateFile(ids.next(), request));
         methods.write(ControlGrpc.getRemoveFileMethod(), RemoveFile::new);
-        methods.list(ControlGrpc.getListFilesMethod(), (request, state) -> Page.of(wanted(state, request).stream(),
-                file -> Place.of(file.getName(), file.getId()), file -> view(file, request.getWithData()),
-                new Page.Wanted(request.getPageSize(), request.getPageToken())));
+        methods.list(ControlGrpc.getListFilesMethod(), (request, state) -> ResultPage.of(wanted(state, request).stream(),
+                file -> PageCursor.of(file.getName(), file.getId()), file -> view(file, request.getWithData()),
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken())));
     }
 
-    private static List<NamedObject> wanted(ClusterState state, ListFilesRequest request) throws Refusal {
+    private static List<NamedObject> wanted(ClusterState state, ListFilesRequest request) throws RejectedException {
         KindCase kind = FileKinds.of(request.getKind());
         if (request.getFilesCount() == 0) {
             return state.objects(kind).stream().filter(file -> !file.getSuperseded()).toList();
         }
         List<NamedObject> found = new ArrayList<>();
         for (String file : request.getFilesList()) {
-            found.add(Lookup.object(state, kind, file));
+            found.add(ObjectLookup.object(state, kind, file));
         }
         return found.stream().distinct().toList();
     }

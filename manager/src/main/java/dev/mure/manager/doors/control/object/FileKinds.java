@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.control.object;
 
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.NamedObject.KindCase;
 
@@ -10,7 +10,7 @@ final class FileKinds {
 
     private FileKinds() {}
 
-    static KindCase of(FileKind kind) throws Refusal {
+    static KindCase of(FileKind kind) throws RejectedException {
         RequestChecks.require(kind == FileKind.FILE_KIND_SECRET || kind == FileKind.FILE_KIND_CONFIG,
                 "kind: say whether a secret or a config is meant");
         return kind == FileKind.FILE_KIND_SECRET ? KindCase.SECRET : KindCase.CONFIG;

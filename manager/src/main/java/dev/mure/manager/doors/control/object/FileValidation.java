@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.control.object;
 
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.ObjectValidation;
 import dev.mure.spec.SpecProblem;
 import dev.mure.v1.FileVersion;
@@ -12,11 +12,11 @@ final class FileValidation {
 
     private FileValidation() {}
 
-    static void checkName(KindCase kind, String name) throws Refusal {
+    static void checkName(KindCase kind, String name) throws RejectedException {
         RequestChecks.requireValid(() -> ObjectValidation.checkFileName(kindOf(kind), name));
     }
 
-    static void check(KindCase kind, String name, FileVersion version) throws Refusal {
+    static void check(KindCase kind, String name, FileVersion version) throws RejectedException {
         RequestChecks.requireValid(() -> ObjectValidation.checkFileContent(kindOf(kind), name, version.getData(),
                 version.getTemplateDriver()));
     }

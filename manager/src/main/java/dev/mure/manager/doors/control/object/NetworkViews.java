@@ -1,9 +1,9 @@
 package dev.mure.manager.doors.control.object;
 
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
-import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
+import dev.mure.manager.doors.control.ObjectLookup;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -39,18 +39,18 @@ final class NetworkViews {
                         .forEach(network -> users.computeIfAbsent(network, _ -> new ArrayList<>()).add(service)));
     }
 
-    Page<NetworkView> list(ListNetworksRequest request) throws Refusal {
-        return Page.of(wanted(request).stream(), network -> Place.of(network.getName(), network.getId()), this::view,
-                new Page.Wanted(request.getPageSize(), request.getPageToken()));
+    ResultPage<NetworkView> list(ListNetworksRequest request) throws RejectedException {
+        return ResultPage.of(wanted(request).stream(), network -> PageCursor.of(network.getName(), network.getId()), this::view,
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
     }
 
-    private List<NamedObject> wanted(ListNetworksRequest request) throws Refusal {
+    private List<NamedObject> wanted(ListNetworksRequest request) throws RejectedException {
         if (request.getNetworksCount() == 0) {
             return state.objects(KindCase.NETWORK).stream().filter(network -> !network.getSuperseded()).toList();
         }
         List<NamedObject> found = new ArrayList<>();
         for (String network : request.getNetworksList()) {
-            found.add(Lookup.object(state, KindCase.NETWORK, network));
+            found.add(ObjectLookup.object(state, KindCase.NETWORK, network));
         }
         return found.stream().distinct().toList();
     }

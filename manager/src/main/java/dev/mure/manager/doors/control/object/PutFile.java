@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.control.object;
 
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CreateFileRequest;
 import dev.mure.v1.FileKind;
@@ -45,7 +45,7 @@ public final class PutFile implements Decision<PutFile.Outcome> {
     public record Outcome(String id, boolean created, Optional<String> replaced) {}
 
     @Override
-    public Decided<Outcome> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<Outcome> decide(ClusterState pending, long nowMillis) throws RejectedException {
         KindCase word = FileKinds.of(kind);
         Optional<NamedObject> known = pending.objectNamed(word, file.getName());
         if (known.isEmpty()) {
@@ -56,7 +56,7 @@ public final class PutFile implements Decision<PutFile.Outcome> {
                     .setData(file.getData())
                     .setTemplateDriver(file.getTemplateDriver())
                     .build();
-            return new Decided<>(new CreateFile(id, creation).decide(pending, nowMillis).mutations(), Optional.empty(),
+            return new DecisionResult<>(new CreateFile(id, creation).decide(pending, nowMillis).mutations(), Optional.empty(),
                     new Outcome(id, true, Optional.empty()));
         }
         NamedObject before = known.get();
@@ -70,12 +70,12 @@ public final class PutFile implements Decision<PutFile.Outcome> {
         NamedObject.Builder next = before.toBuilder().clearMeta().clearLabels().addAllLabels(labels);
         if (!present.equals(wanted)) {
             FileVersion version = wanted.toBuilder().setFirstCreatedAt(UpdateFile.firstCreatedAt(before)).build();
-            return new Decided<>(List.of(CreateFile.put(next.setId(id), word, version)), Optional.empty(),
+            return new DecisionResult<>(List.of(CreateFile.put(next.setId(id), word, version)), Optional.empty(),
                     new Outcome(id, false, Optional.of(before.getId())));
         }
         Outcome same = new Outcome(before.getId(), false, Optional.empty());
         return labels.equals(before.getLabelsList())
-                ? Decided.unchanged(same)
-                : new Decided<>(List.of(CreateFile.put(next, word, present)), Optional.empty(), same);
+                ? DecisionResult.unchanged(same)
+                : new DecisionResult<>(List.of(CreateFile.put(next, word, present)), Optional.empty(), same);
     }
 }

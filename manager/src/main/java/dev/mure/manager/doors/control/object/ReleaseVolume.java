@@ -2,9 +2,9 @@ package dev.mure.manager.doors.control.object;
 
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.planning.storage.SlotRelease;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
@@ -16,15 +16,15 @@ import java.util.Optional;
 public record ReleaseVolume(String name) implements Decision<ReleaseVolumeResponse> {
 
     @Override
-    public Decided<ReleaseVolumeResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<ReleaseVolumeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         NamedObject volume = VolumeViews.find(pending, name);
         NamedObject released = SlotRelease.of(pending, volume);
         if (released.equals(volume)) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "volume " + volume.getName()
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "volume " + volume.getName()
                     + " keeps nobody waiting: whoever uses it runs where its data is");
         }
         List<Mutation> mutations = List.of(Mutation.newBuilder().setPutObject(released).build());
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 ReleaseVolumeResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 }

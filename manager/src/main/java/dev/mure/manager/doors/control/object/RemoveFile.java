@@ -1,10 +1,10 @@
 package dev.mure.manager.doors.control.object;
 
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -27,9 +27,9 @@ import java.util.stream.Stream;
 public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFileResponse> {
 
     @Override
-    public Decided<RemoveFileResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<RemoveFileResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         KindCase kind = FileKinds.of(request.getKind());
-        NamedObject file = Lookup.newest(pending, kind, request.getFile());
+        NamedObject file = ObjectLookup.newest(pending, kind, request.getFile());
         List<String> users = pending.services()
                 .stream()
                 .filter(service -> !service.getRemoved() && uses(pending, service, kind, file.getName()))
@@ -37,7 +37,7 @@ public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFi
                 .sorted()
                 .toList();
         if (!users.isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, FileReference.word(kind) + " '" + file.getName()
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, FileReference.word(kind) + " '" + file.getName()
                     + "' is in use by the following service" + (users.size() == 1 ? "" : "s") + ": "
                     + String.join(", ", users));
         }
@@ -46,7 +46,7 @@ public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFi
                 .filter(version -> version.getName().equalsIgnoreCase(file.getName()))
                 .map(version -> Mutation.newBuilder().setRemoveObject(version.getId()).build())
                 .toList();
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 RemoveFileResponse.newBuilder().setId(file.getId()).setIndex(pending.index() + 1).build());
     }
 

@@ -1,9 +1,9 @@
 package dev.mure.manager.doors.control.object;
 
-import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.doors.control.ObjectLookup;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -22,19 +22,19 @@ import java.util.Optional;
 public record RemoveNetwork(String reference) implements Decision<RemoveNetworkResponse> {
 
     @Override
-    public Decided<RemoveNetworkResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
-        NamedObject network = Lookup.object(pending, KindCase.NETWORK, reference);
+    public DecisionResult<RemoveNetworkResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        NamedObject network = ObjectLookup.object(pending, KindCase.NETWORK, reference);
         List<Service> users = users(pending, network);
         List<String> names =
                 users.stream().filter(service -> !service.getRemoved()).map(Service::getName).sorted().toList();
         if (!names.isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, network.getName() + " is used by service"
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, network.getName() + " is used by service"
                     + (names.size() == 1 ? " " : "s ") + String.join(", ", names));
         }
         Mutation.Builder removal = users.isEmpty()
                 ? Mutation.newBuilder().setRemoveObject(network.getId())
                 : Mutation.newBuilder().setPutObject(network.toBuilder().clearMeta().setSuperseded(true));
-        return new Decided<>(List.of(removal.build()), Optional.empty(),
+        return new DecisionResult<>(List.of(removal.build()), Optional.empty(),
                 RemoveNetworkResponse.newBuilder().setId(network.getId()).setIndex(pending.index() + 1).build());
     }
 
@@ -48,9 +48,9 @@ public record RemoveNetwork(String reference) implements Decision<RemoveNetworkR
     /** Whether nothing is in it but tasks of removed services, which are told to stop. */
     public static boolean waitsForStops(ClusterState state, String reference) {
         try {
-            List<Service> users = users(state, Lookup.object(state, KindCase.NETWORK, reference));
+            List<Service> users = users(state, ObjectLookup.object(state, KindCase.NETWORK, reference));
             return !users.isEmpty() && users.stream().allMatch(Service::getRemoved);
-        } catch (Refusal e) {
+        } catch (RejectedException e) {
             return false;
         }
     }

@@ -5,10 +5,10 @@ import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.VolumeDeletions;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -32,11 +32,11 @@ import java.util.Optional;
 public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse> {
 
     @Override
-    public Decided<RemoveVolumeResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<RemoveVolumeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         NamedObject volume = VolumeViews.find(pending, name);
         for (Service service : pending.services()) {
             if (!service.getRemoved() && uses(pending, service, volume.getName())) {
-                throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "volume " + volume.getName()
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "volume " + volume.getName()
                         + " is in use by service " + service.getName() + ": remove the service, or its mount, first");
             }
         }
@@ -45,11 +45,11 @@ public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
             pending.tasksOnNode(holder.getNodeId())
                     .stream()
-                    .filter(task -> LocalVolumes.uses(FilledSpec.of(pending, task), volume.getName()))
+                    .filter(task -> LocalVolumes.uses(ExpandedSpec.of(pending, task), volume.getName()))
                     .filter(task -> isHistory(pending, task))
                     .forEach(task -> mutations.add(remove(task)));
         }
-        return new Decided<>(mutations, Optional.empty(), RemoveVolumeResponse.newBuilder()
+        return new DecisionResult<>(mutations, Optional.empty(), RemoveVolumeResponse.newBuilder()
                 .addAllAwaitedNodes(volume.getVolume()
                         .getHoldersList()
                         .stream()
@@ -69,7 +69,7 @@ public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse
                 || state.tasksOfService(service.getId())
                         .stream()
                         .filter(TaskStates::wanted)
-                        .anyMatch(task -> LocalVolumes.uses(FilledSpec.of(state, task), volume));
+                        .anyMatch(task -> LocalVolumes.uses(ExpandedSpec.of(state, task), volume));
     }
 
     /** The last task of a slot that ended for good says that the slot is not to be filled again. */

@@ -3,14 +3,14 @@ package dev.mure.manager.doors.control.object;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.doors.api.LabelChange;
 import dev.mure.manager.doors.api.NextState;
-import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.ObjectLookup;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.PinnedFiles;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.doors.control.service.UpdateService;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FileVersion;
@@ -47,9 +47,9 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
     }
 
     @Override
-    public Decided<UpdateFileResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<UpdateFileResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         KindCase kind = FileKinds.of(request.getKind());
-        NamedObject before = Lookup.newest(pending, kind, request.getFile());
+        NamedObject before = ObjectLookup.newest(pending, kind, request.getFile());
         requireUnchangedSince(kind, before);
         boolean keepsContent =
                 request.getData().isEmpty() && request.getAddLabelsCount() + request.getRemoveLabelsCount() > 0;
@@ -81,12 +81,12 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
             ServiceSpec spec = views.spec(service);
             ServiceSpec moved = PinnedFiles.move(spec, kind, before.getName(), answer.getId());
             if (!service.getRemoved() && !moved.equals(spec)) {
-                Decided<UpdateServiceResponse> update = new UpdateService(UpdateServiceRequest.newBuilder()
+                DecisionResult<UpdateServiceResponse> update = new UpdateService(UpdateServiceRequest.newBuilder()
                         .setService(service.getId())
                         .setSpecVersion(service.getSpecVersion())
                         .setSpec(moved)
                         .setImageChoice(ImageChoice.IMAGE_CHOICE_KEEP)
-                        .build(), LookedUpImage.NONE).decide(withVersion, nowMillis);
+                        .build(), ResolvedImage.NONE).decide(withVersion, nowMillis);
                 mutations.addAll(update.mutations());
                 answer.addServices(UpdatedService.newBuilder()
                         .setId(service.getId())
@@ -94,13 +94,13 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
                         .setRevision(update.answer().getRevision()));
             }
         }
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 answer.setIndex(NextState.index(pending, mutations)).build());
     }
 
-    private void requireUnchangedSince(KindCase kind, NamedObject present) throws Refusal {
+    private void requireUnchangedSince(KindCase kind, NamedObject present) throws RejectedException {
         if (request.getVersion() != 0 && request.getVersion() != present.getMeta().getVersion()) {
-            throw new Refusal(Refusal.Kind.CONFLICT, "update out of sequence: " + FileReference.word(kind) + ' '
+            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: " + FileReference.word(kind) + ' '
                     + present.getName() + " is at version " + present.getMeta().getVersion() + ", not "
                     + Long.toUnsignedString(request.getVersion()) + ": read it again and repeat the change");
         }

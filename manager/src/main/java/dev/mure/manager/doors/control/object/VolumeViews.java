@@ -1,10 +1,10 @@
 package dev.mure.manager.doors.control.object;
 
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
-import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.planning.storage.VolumeNotes;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
+import dev.mure.manager.doors.control.ObjectLookup;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ListVolumesRequest;
 import dev.mure.v1.NamedObject;
@@ -28,22 +28,22 @@ public final class VolumeViews {
     }
 
     /** The volume of that name. */
-    static NamedObject find(ClusterState state, String name) throws Refusal {
+    static NamedObject find(ClusterState state, String name) throws RejectedException {
         Optional<NamedObject> found = state.objectNamed(NamedObject.KindCase.VOLUME, name);
         if (found.isEmpty()) {
-            throw new Refusal(Refusal.Kind.NOT_FOUND, "no such volume: " + Lookup.plain(name));
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such volume: " + ObjectLookup.plain(name));
         }
         return found.get();
     }
 
-    public Page<VolumeView> list(ListVolumesRequest request) throws Refusal {
-        return Page.of(
+    public ResultPage<VolumeView> list(ListVolumesRequest request) throws RejectedException {
+        return ResultPage.of(
                 state.objects(NamedObject.KindCase.VOLUME)
                         .stream()
                         .filter(volume -> request.getNamesCount() == 0
                                 || request.getNamesList().contains(volume.getName())),
-                volume -> Place.of(volume.getName(), volume.getId()), this::view,
-                new Page.Wanted(request.getPageSize(), request.getPageToken()));
+                volume -> PageCursor.of(volume.getName(), volume.getId()), this::view,
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
     }
 
     private VolumeView view(NamedObject volume) {
@@ -61,7 +61,7 @@ public final class VolumeViews {
                         .orElse(holder.getNodeId()))
                 .setRemoved(node.isEmpty())
                 .setState(node.map(Node::getState).orElse(NodeState.NODE_STATE_UNKNOWN))
-                .addAllUsers(VolumeNotes.users(holder).map(this::name).toList())
+                .addAllUsers(VolumeRecords.users(holder).map(this::name).toList())
                 .setDeleting(holder.getDeleting())
                 .setError(holder.getError())
                 .build();
@@ -71,9 +71,9 @@ public final class VolumeViews {
     public VolumeGone gone(NamedObject volume, String nodeId) {
         return VolumeGone.newBuilder()
                 .setName(volume.getName())
-                .addAllUsers(VolumeNotes.holder(volume, nodeId)
+                .addAllUsers(VolumeRecords.holder(volume, nodeId)
                         .stream()
-                        .flatMap(VolumeNotes::users)
+                        .flatMap(VolumeRecords::users)
                         .filter(slot -> state.service(slot.getServiceId())
                                 .filter(service -> !service.getRemoved())
                                 .isPresent())

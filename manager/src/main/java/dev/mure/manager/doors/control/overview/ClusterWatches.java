@@ -6,7 +6,7 @@ import dev.mure.manager.doors.api.KnownLeader;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.api.StreamThread;
 import dev.mure.manager.doors.control.ControlMethods;
-import dev.mure.manager.doors.control.SeenManagers;
+import dev.mure.manager.doors.control.ManagerObserver;
 import dev.mure.manager.doors.forwarding.Quorum;
 import dev.mure.manager.doors.streams.BlockingCall;
 import dev.mure.manager.state.limits.Limits;
@@ -133,7 +133,7 @@ public final class ClusterWatches implements ControlMethods.Subject, AutoCloseab
         if (due || first) {
             ClusterState state = reads.stale();
             newest = newest.at(state, reads.nowMillis(),
-                    new Overview.Managers(selfId, leadership.leaderId().orElse(""), SeenManagers.of(quorum, state)));
+                    new Overview.Managers(selfId, leadership.leaderId().orElse(""), ManagerObserver.of(quorum, state)));
         }
         return new Look(newest, nextBeat);
     }

@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.control.overview;
 
-import dev.mure.manager.planning.NodeTrouble;
+import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagersSeen;
+import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeLoad;
 import dev.mure.v1.Cell;
@@ -44,7 +44,7 @@ final class Overview {
      *
      * @param leaderId empty if it knows none
      */
-    record Managers(String selfId, String leaderId, ManagersSeen seen) {}
+    record Managers(String selfId, String leaderId, ManagerObservations seen) {}
 
     /**
      * What was found of a service.
@@ -126,7 +126,7 @@ final class Overview {
                 .addAllExplanations(explanations.ofCluster())
                 .addAllManagers(byName.stream().filter(Node::hasManager).map(node -> manager(node, managers)).toList())
                 .setNodesInUse((int) byName.stream()
-                        .filter(node -> node.hasDescription() && !node.getLeaving() && NodeTrouble.of(node).isEmpty())
+                        .filter(node -> node.hasDescription() && !node.getLeaving() && NodeUnavailability.of(node).isEmpty())
                         .count());
         return new Overview(next, nextMillis, found, nextNodes, summed(sums, listed(found), nextNodes));
     }
@@ -154,7 +154,7 @@ final class Overview {
                         .setMemoryBytes(node.getDescription().getMemoryBytes()))
                 .setReserved(
                         ResourceAmounts.newBuilder().setNanoCpus(load.nanoCpus()).setMemoryBytes(load.memoryBytes()))
-                .setCells(Tally.of(cells));
+                .setCells(CellCounter.of(cells));
         explanations.stream().findFirst().ifPresent(summary::setExplanation);
         return summary.setGroup(ServiceSummaries.group(summary.getExplanation(), Group.GROUP_RUNS)).build();
     }
@@ -186,7 +186,7 @@ final class Overview {
                 .setRollingOut((int) groups.stream().filter(Group.GROUP_ROLLING_OUT::equals).count())
                 .setServices(services.size());
         for (ServiceSummary service : services) {
-            Tally.add(sums.getCellsBuilder(), service.getCells());
+            CellCounter.add(sums.getCellsBuilder(), service.getCells());
             if (!service.getJob()) {
                 sums.setDesiredTasks(sums.getDesiredTasks() + service.getDesired())
                         .setRunningTasks(sums.getRunningTasks() + service.getRunning());

@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.control.overview;
 
 import com.google.protobuf.Message;
-import dev.mure.manager.state.limits.Parts;
+import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.v1.NodeSummary;
 import dev.mure.v1.ServiceSummary;
 import dev.mure.v1.WatchClusterResponse;
@@ -50,12 +50,12 @@ final class OverviewChanges {
     }
 
     private WatchClusterResponse.Builder withRoomFor(Message summary) {
-        if (bytes > 0 && bytes + Parts.bytes(summary) > Parts.MAX_BYTES) {
+        if (bytes > 0 && bytes + MessageChunks.bytes(summary) > MessageChunks.MAX_BYTES) {
             messages.getLast().setMore(true);
             messages.add(WatchClusterResponse.newBuilder());
             bytes = 0;
         }
-        bytes += Parts.bytes(summary);
+        bytes += MessageChunks.bytes(summary);
         return messages.getLast();
     }
 }

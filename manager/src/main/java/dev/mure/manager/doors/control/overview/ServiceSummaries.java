@@ -4,7 +4,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.TaskCells;
@@ -106,7 +106,7 @@ public final class ServiceSummaries {
             String standing = slot.standing().map(Task::getId).orElse("");
             int before = runningTasks;
             for (Task task : slot.tasks()) {
-                boolean runs = TaskFate.runs(state, task);
+                boolean runs = EffectiveTaskState.runs(state, task);
                 boolean stands = task.getId().equals(standing);
                 runningTasks += runs ? 1 : 0;
                 if (runs || stands) {
@@ -124,7 +124,7 @@ public final class ServiceSummaries {
                 : service.hasGlobal() ? each.size() : service.getReplicated().getReplicas();
         each.addAll(Collections.nCopies(Math.max(0, desired - each.size()), Cell.CELL_WAITING));
         int running = Math.min(desired, runningSlots);
-        summary.setDesired(desired).setRunning(running).setExtra(runningTasks - running).setCells(Tally.of(each));
+        summary.setDesired(desired).setRunning(running).setExtra(runningTasks - running).setCells(CellCounter.of(each));
     }
 
     private RolloutSummary rollout(Service service, Rollout rollout) {

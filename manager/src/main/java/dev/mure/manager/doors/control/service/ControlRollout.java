@@ -2,13 +2,13 @@ package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.RolloutControl.Outcome;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
@@ -29,11 +29,11 @@ import java.util.Optional;
 record ControlRollout(ControlRolloutRequest request) implements Decision<ControlRolloutResponse> {
 
     @Override
-    public Decided<ControlRolloutResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
-        Service service = Lookup.service(pending, request.getService());
+    public DecisionResult<ControlRolloutResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Service service = ObjectLookup.service(pending, request.getService());
         List<Mutation> mutations = mutationsOf(outcome(pending, service, nowMillis));
         ClusterState after = NextState.of(pending, mutations, nowMillis);
-        return new Decided<>(mutations, Optional.empty(), ControlRolloutResponse.newBuilder()
+        return new DecisionResult<>(mutations, Optional.empty(), ControlRolloutResponse.newBuilder()
                 .setServiceId(service.getId())
                 .setState(after.rollout(service.getId())
                         .map(Rollout::getState)
@@ -43,7 +43,7 @@ record ControlRollout(ControlRolloutRequest request) implements Decision<Control
                 .build());
     }
 
-    private Outcome outcome(ClusterState pending, Service service, long nowMillis) throws Refusal {
+    private Outcome outcome(ClusterState pending, Service service, long nowMillis) throws RejectedException {
         return switch (request.getActionCase()) {
             case PAUSE -> RolloutControl.pause(pending, service, nowMillis);
             case RESUME -> RolloutControl.resume(pending, service, nowMillis);
@@ -51,36 +51,36 @@ record ControlRollout(ControlRolloutRequest request) implements Decision<Control
             case PROMOTE -> RolloutControl.promote(pending, service, nowMillis);
             case ABORT -> abort(pending, service, nowMillis);
             case SET -> RolloutControl.set(pending, service, changes(request.getSet()));
-            case ACTION_NOT_SET -> throw new Refusal(Refusal.Kind.INVALID,
+            case ACTION_NOT_SET -> throw new RejectedException(RejectedException.Kind.INVALID,
                     "action: say what to do with the rollout: pause, resume, step, promote, abort or set");
         };
     }
 
-    private static int slots(StepRollout step) throws Refusal {
+    private static int slots(StepRollout step) throws RejectedException {
         int slots = step.getSlots();
         RequestChecks.require(slots >= 1 && slots <= SpecValidation.MAX_REPLICAS, "step: "
                 + Integer.toUnsignedString(slots) + " slots are not possible: use 1 to " + SpecValidation.MAX_REPLICAS);
         return slots;
     }
 
-    private static SetRollout changes(SetRollout changes) throws Refusal {
+    private static SetRollout changes(SetRollout changes) throws RejectedException {
         RequestChecks.requireValid(() -> new UpdateConfigValidation("").check(changes));
         return SpecDefaults.complete(changes);
     }
 
-    private static Outcome abort(ClusterState pending, Service service, long nowMillis) throws Refusal {
+    private static Outcome abort(ClusterState pending, Service service, long nowMillis) throws RejectedException {
         Optional<Revision> target = Rollback.target(pending, service);
         Outcome outcome = RolloutControl.abort(pending, service, nowMillis);
         if (target.isPresent() && outcome instanceof Outcome.Changed) {
-            RevisionNeeds.require(pending, service, target.get());
+            RevisionRequirements.require(pending, service, target.get());
         }
         return outcome;
     }
 
-    static List<Mutation> mutationsOf(Outcome outcome) throws Refusal {
+    static List<Mutation> mutationsOf(Outcome outcome) throws RejectedException {
         return switch (outcome) {
             case Outcome.Changed(List<Mutation> mutations) -> mutations;
-            case Outcome.Refused(String reason) -> throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, reason);
+            case Outcome.Refused(String reason) -> throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, reason);
         };
     }
 }

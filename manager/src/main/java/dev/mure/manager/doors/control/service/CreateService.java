@@ -3,10 +3,10 @@ package dev.mure.manager.doors.control.service;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.SentFields;
 import dev.mure.manager.doors.control.image.AnonymousVolumes;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
@@ -28,27 +28,27 @@ import java.util.Optional;
  *
  * @param sent present if the request came through Docker's API
  */
-public record CreateService(String id, ServiceSpec spec, GivenLogin login, LookedUpImage image, Optional<SentSpec> sent)
+public record CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image, Optional<SentSpec> sent)
         implements
             Decision<CreateServiceResponse> {
 
-    public CreateService(String id, ServiceSpec spec, GivenLogin login, LookedUpImage image) {
+    public CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image) {
         this(id, spec, login, image, Optional.empty());
     }
 
     @Override
-    public Decided<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.requireValid(() -> SpecValidation.check(spec));
         login.requireFor(spec.getTask());
         if (pending.cluster().isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet");
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet");
         }
         if (pending.serviceByName(spec.getName()).isPresent()) {
-            throw new Refusal(Refusal.Kind.ALREADY_EXISTS,
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
                     "name conflicts with an existing object: service " + spec.getName() + " already exists");
         }
-        SettledSpec.requireVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
-        ServiceSpec full = SpecDefaults.complete(SettledSpec.of(pending, id, spec));
+        ResolvedSpec.requireVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
+        ServiceSpec full = SpecDefaults.complete(ResolvedSpec.of(pending, id, spec));
         SentFields fields = sent.map(given -> SentFields.of(pending, spec, given, full)).orElse(SentFields.NONE);
         Service service = StoredSpec.into(fields.into(Service.newBuilder()).setId(id).setName(full.getName()), full)
                 .setRevision(1)
@@ -58,13 +58,13 @@ public record CreateService(String id, ServiceSpec spec, GivenLogin login, Looke
                 .setNumber(1)
                 .setTask(full.getTask())
                 .setImageDigest(image.digest().orElse(""))
-                .setHostnameIsNodeName(FilledSpec.hostnameIsNodeName(Optional.empty(), full.getTask()))
+                .setHostnameIsNodeName(ExpandedSpec.hostnameIsNodeName(Optional.empty(), full.getTask()))
                 .build();
         List<Mutation> mutations = new ArrayList<>(login.kept(id));
         mutations.add(Mutation.newBuilder().setPutRevision(
                 image.describe(revision, Optional.empty(), ImageChoice.IMAGE_CHOICE_UNSPECIFIED)).build());
         mutations.add(Mutation.newBuilder().setPutService(service).build());
-        return new Decided<>(mutations, Optional.empty(), CreateServiceResponse.newBuilder()
+        return new DecisionResult<>(mutations, Optional.empty(), CreateServiceResponse.newBuilder()
                 .setId(id)
                 .setIndex(pending.index() + 1)
                 .addAllWarnings(image.warnings())

@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.doors.api.AgentQuestions;
-import dev.mure.manager.doors.control.image.ImageSurvey;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.doors.api.AgentQueries;
+import dev.mure.manager.doors.control.image.ImageDetailsQuery;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.v1.AgentAnswer;
@@ -29,9 +29,9 @@ final class ImageLookup {
     private static final Duration LONGEST = Duration.ofSeconds(8);
     private static final int MAX_AGENTS = 2;
 
-    private final AgentQuestions agents;
+    private final AgentQueries agents;
 
-    ImageLookup(AgentQuestions agents) {
+    ImageLookup(AgentQueries agents) {
         this.agents = agents;
     }
 
@@ -52,18 +52,18 @@ final class ImageLookup {
      *
      * @param login for its registry; empty: the node's own
      * @param timeLeft that the caller gives; a half of it is left for what comes after
-     * @throws Refusal if the registry gives it to nobody
+     * @throws RejectedException if the registry gives it to nobody
      */
-    LookedUpImage find(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
-            throws Refusal, InterruptedException {
+    ResolvedImage find(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
+            throws RejectedException, InterruptedException {
         Outcome outcome = ask(state, task, login, timeLeft);
         if (outcome.byRegistry()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, outcome.trouble()
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, outcome.trouble()
                     + "; nothing was changed (--no-resolve-image goes on without looking)");
         }
         return outcome.trouble().isEmpty()
-                ? new LookedUpImage(Optional.of(outcome.digest()).filter(text -> !text.isEmpty()), List.of())
-                : LookedUpImage
+                ? new ResolvedImage(Optional.of(outcome.digest()).filter(text -> !text.isEmpty()), List.of())
+                : ResolvedImage
                         .warning("image " + task.getContainer().getImage() + " could not be accessed on a registry"
                                 + " to record its digest: all nodes will run what the first of them finds ("
                                 + outcome.trouble() + ")");
@@ -75,28 +75,28 @@ final class ImageLookup {
      * @param pinned the digest that stays if the lookup fails; empty if there is none
      * @return an empty digest, as opposed to none, for an image that came from no registry
      */
-    LookedUpImage refresh(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, String pinned,
+    ResolvedImage refresh(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, String pinned,
             Duration timeLeft) throws InterruptedException {
         Outcome outcome = ask(state, task, login, timeLeft);
         if (outcome.trouble().isEmpty()) {
-            return new LookedUpImage(Optional.of(outcome.digest()), List.of());
+            return new ResolvedImage(Optional.of(outcome.digest()), List.of());
         }
         return pinned.isEmpty()
-                ? LookedUpImage.NONE
-                : LookedUpImage.warning("image " + task.getContainer().getImage() + " could not be looked up, so the"
+                ? ResolvedImage.NONE
+                : ResolvedImage.warning("image " + task.getContainer().getImage() + " could not be looked up, so the"
                         + " new tasks run the same image as before, " + pinned + " (" + outcome.trouble() + ")");
     }
 
     /**
      * The digest alone; empty where the image goes by its name.
      *
-     * @throws Refusal if nobody can say it
+     * @throws RejectedException if nobody can say it
      */
     String digest(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
-            throws Refusal, InterruptedException {
+            throws RejectedException, InterruptedException {
         Outcome outcome = ask(state, task, login, timeLeft);
         if (!outcome.trouble().isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, outcome.trouble());
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, outcome.trouble());
         }
         return outcome.digest();
     }
@@ -104,7 +104,7 @@ final class ImageLookup {
     private Outcome ask(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
             throws InterruptedException {
         String image = task.getContainer().getImage();
-        if (image.indexOf('@') >= 0 || state.nodes().stream().noneMatch(ImageSurvey::hasEngine)) {
+        if (image.indexOf('@') >= 0 || state.nodes().stream().noneMatch(ImageDetailsQuery::hasEngine)) {
             return Outcome.BY_NAME;
         }
         LookUpImage.Builder wanted = LookUpImage.newBuilder().setImage(image);
@@ -129,7 +129,7 @@ final class ImageLookup {
     }
 
     private static List<Node> candidates(ClusterState state, TaskSpec task) {
-        return ImageSurvey.engines(state, task.getPlacement(), ANSWERING)
+        return ImageDetailsQuery.engines(state, task.getPlacement(), ANSWERING)
                 .filter(node -> node.getAvailability() == Node.Availability.ACTIVE)
                 .limit(MAX_AGENTS)
                 .toList();

@@ -2,11 +2,11 @@ package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.storage.ImportedData;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.Constraints;
@@ -27,11 +27,11 @@ public record ImportService(CreateService creation, Arrival arrival) implements 
     private static final Pattern SWARM_ID = Pattern.compile("[a-z0-9]{1,64}");
 
     @Override
-    public Decided<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.require(SWARM_ID.matcher(arrival.getSwarmServiceId()).matches(),
                 "arrival: expected the id that the service has in the swarm");
         RequestChecks.require(arrival.getPhase() == Arrival.Phase.HELD, "arrival: the first phase is HELD");
-        Decided<CreateServiceResponse> created = creation.decide(pending, nowMillis);
+        DecisionResult<CreateServiceResponse> created = creation.decide(pending, nowMillis);
         List<Mutation> mutations = new ArrayList<>(created.mutations());
         mutations.replaceAll(mutation -> mutation.hasPutService()
                 ? Mutation.newBuilder().setPutService(mutation.getPutService().toBuilder().setArrival(arrival)).build()
@@ -45,20 +45,20 @@ public record ImportService(CreateService creation, Arrival arrival) implements 
         }
         ImportedData.of(next, service)
                 .forEach(volume -> mutations.add(Mutation.newBuilder().setPutObject(volume).build()));
-        return new Decided<>(mutations, Optional.empty(), created.answer());
+        return new DecisionResult<>(mutations, Optional.empty(), created.answer());
     }
 
-    private void requireFit(ClusterState state, String nodeId) throws Refusal {
+    private void requireFit(ClusterState state, String nodeId) throws RejectedException {
         Node node = state.node(nodeId).orElseThrow(
-                () -> new Refusal(Refusal.Kind.NOT_FOUND, "arrival: no node has the id " + Lookup.plain(nodeId)));
+                () -> new RejectedException(RejectedException.Kind.NOT_FOUND, "arrival: no node has the id " + ObjectLookup.plain(nodeId)));
         String trouble = node.getDescription().getNetworks().getTrouble();
         if (!trouble.isEmpty() && !TaskNetworks.of(creation.spec().getTask()).isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                     "it runs on " + node.getName() + ", which can't take part in Mure's networks: " + trouble);
         }
         Optional<String> unmet = Constraints.of(creation.spec().getTask().getPlacement()).unmetBy(node);
         if (unmet.isPresent()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "it runs on " + node.getName()
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "it runs on " + node.getName()
                     + ", which in Mure does not meet the constraint " + unmet.get()
                     + ": give the node the role and labels that it has in the swarm");
         }

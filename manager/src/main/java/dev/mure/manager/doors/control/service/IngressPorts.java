@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.planning.OwnPorts;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.planning.ReservedPorts;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.spec.PortClaims;
@@ -35,7 +35,7 @@ final class IngressPorts {
     private final Map<Integer, String> ofMure;
 
     private IngressPorts(ClusterState state, String serviceId) {
-        ofMure = OwnPorts.of(state);
+        ofMure = ReservedPorts.of(state);
         state.nodes().stream()
                 .flatMap(node -> node.getDescription().getClosedPortsList().stream())
                 .forEach(closed -> others.add(new HostPort(closed.getProtocol(), closed.getNumber())));
@@ -51,16 +51,16 @@ final class IngressPorts {
      * The spec with a number for each port that every node answers on. One that is left open stays what it was.
      *
      * @param serviceId of the service that the spec is for
-     * @throws Refusal if another service has one of its ports
+     * @throws RejectedException if another service has one of its ports
      */
-    static ServiceSpec settle(ClusterState state, String serviceId, ServiceSpec spec) throws Refusal {
+    static ServiceSpec settle(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         if (spec.getEndpoint().getPortsCount() == 0 && spec.getTask().getPortsCount() == 0) {
             return spec;
         }
         IngressPorts ports = new IngressPorts(state, serviceId);
         Optional<String> taken = ports.taken(spec);
         if (taken.isPresent()) {
-            throw new Refusal(Refusal.Kind.INVALID, "publish: " + taken.get() + ": choose another one");
+            throw new RejectedException(RejectedException.Kind.INVALID, "publish: " + taken.get() + ": choose another one");
         }
         ports.refuseThoseOfMure(state, serviceId, spec);
         if (spec.getEndpoint().getPortsCount() == 0) {
@@ -72,7 +72,7 @@ final class IngressPorts {
     }
 
     /** What a service has already it may keep: earlier versions gave it out. */
-    private void refuseThoseOfMure(ClusterState state, String serviceId, ServiceSpec spec) throws Refusal {
+    private void refuseThoseOfMure(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         Set<HostPort> had = new HashSet<>();
         state.service(serviceId).ifPresent(service -> {
             service.getEndpoint().getPortsList().forEach(port -> had.add(HostPort.of(port)));
@@ -83,12 +83,12 @@ final class IngressPorts {
                 spec.getEndpoint().getPortsList().stream().map(HostPort::of)
                         .filter(port -> ofMure.containsKey(port.number())),
                 spec.getTask().getPortsList().stream().map(HostPort::of)
-                        .filter(port -> OwnPorts.EVERY_NODE.equals(ofMure.get(port.number()))))
+                        .filter(port -> ReservedPorts.EVERY_NODE.equals(ofMure.get(port.number()))))
                 .filter(port -> !had.contains(port))
                 .map(HostPort::number)
                 .findFirst();
         if (own.isPresent()) {
-            throw new Refusal(Refusal.Kind.INVALID, "publish: port " + own.get() + " is Mure's own on "
+            throw new RejectedException(RejectedException.Kind.INVALID, "publish: port " + own.get() + " is Mure's own on "
                     + ofMure.get(own.get()) + ": choose another one");
         }
     }
@@ -105,7 +105,7 @@ final class IngressPorts {
                 .map(PortClaims.Conflict::text).findFirst();
     }
 
-    private ServiceSpec numbered(ServiceSpec spec, List<IngressPort> before) throws Refusal {
+    private ServiceSpec numbered(ServiceSpec spec, List<IngressPort> before) throws RejectedException {
         Set<HostPort> own = new HashSet<>();
         spec.getTask().getPortsList().forEach(port -> own.add(HostPort.of(port)));
         spec.getEndpoint().getPortsList().forEach(port -> own.add(HostPort.of(port)));
@@ -124,7 +124,7 @@ final class IngressPorts {
         }
         for (IngressPort.Builder port : open) {
             if (port.getPublishedPort() == 0) {
-                HostPort free = free(port.build(), own).orElseThrow(() -> new Refusal(Refusal.Kind.INVALID,
+                HostPort free = free(port.build(), own).orElseThrow(() -> new RejectedException(RejectedException.Kind.INVALID,
                         "publish: no port from "
                                 + FIRST_FREE + " to " + LAST_FREE + " is free for port " + port.getTargetPort()
                                 + " of service " + spec.getName() + ": choose one"));

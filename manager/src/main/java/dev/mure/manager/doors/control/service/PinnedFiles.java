@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ConfigReference;
@@ -20,9 +20,9 @@ public final class PinnedFiles {
     /**
      * A spec that names versions where it named none.
      *
-     * @throws Refusal if something that it refers to does not exist
+     * @throws RejectedException if something that it refers to does not exist
      */
-    public static ServiceSpec pin(ClusterState state, ServiceSpec spec) throws Refusal {
+    public static ServiceSpec pin(ClusterState state, ServiceSpec spec) throws RejectedException {
         ContainerSpec container = spec.getTask().getContainer();
         if (container.getSecretsCount() == 0 && container.getConfigsCount() == 0) {
             return spec;
@@ -44,14 +44,14 @@ public final class PinnedFiles {
         return pinned.build();
     }
 
-    private static NamedObject find(ClusterState state, KindCase kind, String id, String name) throws Refusal {
+    private static NamedObject find(ClusterState state, KindCase kind, String id, String name) throws RejectedException {
         String word = FileReference.word(kind);
-        String plain = Lookup.plain(name.isEmpty() ? id : name);
+        String plain = ObjectLookup.plain(name.isEmpty() ? id : name);
         NamedObject found = (id.isEmpty() ? state.objectNamed(kind, name) : new FileReference(kind, id, name).in(state))
-                .orElseThrow(() -> new Refusal(Refusal.Kind.NOT_FOUND, word + " " + plain
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, word + " " + plain
                         + " not found: 'mure " + word + " ls' shows those that there are"));
         if (!name.isEmpty() && !found.getName().equalsIgnoreCase(name)) {
-            throw new Refusal(Refusal.Kind.INVALID, word + " " + plain + ": the id " + Lookup.plain(id)
+            throw new RejectedException(RejectedException.Kind.INVALID, word + " " + plain + ": the id " + ObjectLookup.plain(id)
                     + " is that of " + found.getName());
         }
         return found;

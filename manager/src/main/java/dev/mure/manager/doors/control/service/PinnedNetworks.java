@@ -1,12 +1,12 @@
 package dev.mure.manager.doors.control.service;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.network.NetworkLayouts;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.node.NetworkParts;
+import dev.mure.node.SubnetLayout;
 import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.NamedObject;
@@ -32,9 +32,9 @@ public final class PinnedNetworks {
      * A spec that has ids where it had names.
      *
      * @param serviceId of the service that the spec is for
-     * @throws Refusal if there is no such network, or another service has one of its names there
+     * @throws RejectedException if there is no such network, or another service has one of its names there
      */
-    static ServiceSpec pin(ClusterState state, String serviceId, ServiceSpec spec) throws Refusal {
+    static ServiceSpec pin(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         if (TaskNetworks.of(spec.getTask()).isEmpty()) {
             return spec;
         }
@@ -44,12 +44,12 @@ public final class PinnedNetworks {
             if (BuiltInNetworks.contains(network.getTarget())) {
                 continue;
             }
-            String word = Lookup.plain(network.getTarget());
-            NamedObject found = Lookup.exact(state, KindCase.NETWORK, network.getTarget())
-                    .orElseThrow(() -> new Refusal(Refusal.Kind.NOT_FOUND,
+            String word = ObjectLookup.plain(network.getTarget());
+            NamedObject found = ObjectLookup.exact(state, KindCase.NETWORK, network.getTarget())
+                    .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND,
                             "network " + word + " not found: 'mure network ls' shows those that there are"));
             if (!given.add(found.getId())) {
-                throw new Refusal(Refusal.Kind.INVALID,
+                throw new RejectedException(RejectedException.Kind.INVALID,
                         "network " + found.getName() + " is given twice: give all its aliases at once");
             }
             requireVirtualIp(state, serviceId, spec, found);
@@ -57,15 +57,15 @@ public final class PinnedNetworks {
         }
         Optional<String> hidden = hidden(state, serviceId, spec.getName(), pinned.getTask());
         if (hidden.isPresent()) {
-            throw new Refusal(Refusal.Kind.INVALID, hidden.get() + ": use another name");
+            throw new RejectedException(RejectedException.Kind.INVALID, hidden.get() + ": use another name");
         }
         return pinned.build();
     }
 
     /** Whoever comes too late would be found without one, and not know it. */
     private static void requireVirtualIp(ClusterState state, String serviceId, ServiceSpec spec, NamedObject network)
-            throws Refusal {
-        int most = NetworkLayouts.parts(network.getNetwork()).map(NetworkParts::services).orElse(0);
+            throws RejectedException {
+        int most = NetworkLayouts.parts(network.getNetwork()).map(SubnetLayout::services).orElse(0);
         long others = state.services()
                 .stream()
                 .filter(other -> !other.getId().equals(serviceId) && !other.getRemoved()
@@ -73,7 +73,7 @@ public final class PinnedNetworks {
                         && attachment(state, other, network.getId()).isPresent())
                 .count();
         if (spec.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR && others >= most) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "network " + network.getName() + " has virtual IPs for "
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + network.getName() + " has virtual IPs for "
                     + most + " services, and all are in use: use the endpoint mode dnsrr, or another network");
         }
     }
@@ -103,7 +103,7 @@ public final class PinnedNetworks {
         Optional<String> stack = StackLabel.in(spec.getLabelsList());
         List<String> warnings = new ArrayList<>();
         for (NetworkAttachment network : spec.getTask().getNetworksList()) {
-            Optional<NamedObject> found = Lookup.exact(state, KindCase.NETWORK, network.getTarget());
+            Optional<NamedObject> found = ObjectLookup.exact(state, KindCase.NETWORK, network.getTarget());
             if (found.isEmpty()) {
                 continue;
             }

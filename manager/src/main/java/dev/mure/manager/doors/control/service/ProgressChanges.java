@@ -2,8 +2,8 @@ package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.control.overview.ServiceSummaries;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagersSeen;
-import dev.mure.manager.planning.explain.RolloutCourses;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.RolloutTimelines;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceProgress;
@@ -18,13 +18,13 @@ final class ProgressChanges {
 
     static ServiceProgress whole(ClusterState state, Service service, long nowMillis) {
         ServiceProgress.Builder progress = new ServiceViews(state).progress(service, nowMillis).toBuilder()
-                .setSummary(new ServiceSummaries(state, nowMillis, new Explanations(state, nowMillis, ManagersSeen.ALL))
+                .setSummary(new ServiceSummaries(state, nowMillis, new Explanations(state, nowMillis, ManagerObservations.ALL))
                         .of(service));
         state.rollout(service.getId()).ifPresent(rollout -> {
             // They grow with the service, and would be sent twice with each step.
             progress.getServiceBuilder().getRolloutBuilder().clearSlots();
             progress.getRolloutBuilder().getRolloutBuilder().clearSlots();
-            progress.setCourse(RolloutCourses.of(state, service, rollout, nowMillis));
+            progress.setCourse(RolloutTimelines.of(state, service, rollout, nowMillis));
         });
         return progress.build();
     }

@@ -1,11 +1,11 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 
 import dev.mure.manager.planning.ServiceLogins;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.RemoveServiceResponse;
@@ -26,8 +26,8 @@ public record RemoveService(String reference) implements Decision<RemoveServiceR
     private static final int MAX_TASKS_AT_ONCE = 500;
 
     @Override
-    public Decided<RemoveServiceResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
-        Service service = Lookup.service(pending, reference);
+    public DecisionResult<RemoveServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Service service = ObjectLookup.service(pending, reference);
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutService(service.toBuilder().setRemoved(true)).build());
         pending.tasksOfService(service.getId()).stream()
@@ -36,7 +36,7 @@ public record RemoveService(String reference) implements Decision<RemoveServiceR
                 .map(RemoveService::remove)
                 .forEach(mutations::add);
         mutations.addAll(ServiceLogins.forget(pending, service.getId()));
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 RemoveServiceResponse.newBuilder().setId(service.getId()).setIndex(pending.index() + 1).build());
     }
 

@@ -1,10 +1,10 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.rollout.Rollback;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RevisionView;
@@ -19,14 +19,14 @@ final class RevisionViews {
 
     private RevisionViews() {}
 
-    static Page<RevisionView> of(ClusterState state, Service service, Page.Wanted wanted) throws Refusal {
+    static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.Wanted wanted) throws RejectedException {
         Optional<Long> target = Rollback.target(state, service).map(Revision::getNumber);
         Map<Long, Long> running = state.tasksOfService(service.getId())
                 .stream()
-                .filter(task -> TaskFate.runs(state, task))
+                .filter(task -> EffectiveTaskState.runs(state, task))
                 .collect(Collectors.groupingBy(Task::getRevision, Collectors.counting()));
-        return Page.of(state.revisionsOf(service.getId()).stream(),
-                revision -> new Place(service.getName(), service.getId(), 0, revision.getNumber(), ""),
+        return ResultPage.of(state.revisionsOf(service.getId()).stream(),
+                revision -> new PageCursor(service.getName(), service.getId(), 0, revision.getNumber(), ""),
                 revision -> changed(state, revision)
                         .setRevision(revision.toBuilder().clearSentFields())
                         .setCurrent(revision.getNumber() == service.getRevision())

@@ -1,10 +1,10 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.explain.RolloutViews;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ListRolloutsRequest;
 import dev.mure.v1.RolloutView;
@@ -15,23 +15,23 @@ import java.util.List;
 /** Which rollouts a client wants to see: by the name of the service. */
 record RolloutQuery(ListRolloutsRequest request) {
 
-    Page<RolloutView> run(ClusterState state, long nowMillis) throws Refusal {
+    ResultPage<RolloutView> run(ClusterState state, long nowMillis) throws RejectedException {
         RolloutViews views = new RolloutViews(state, nowMillis);
-        return Page.of(services(state).stream().filter(service -> state.rollout(service.getId()).isPresent()),
-                service -> Place.of(service.getName(), service.getId()),
+        return ResultPage.of(services(state).stream().filter(service -> state.rollout(service.getId()).isPresent()),
+                service -> PageCursor.of(service.getName(), service.getId()),
                 service -> views.of(service, state.rollout(service.getId()).orElseThrow()),
-                new Page.Wanted(request.getPageSize(), request.getPageToken()));
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
     }
 
-    private List<Service> services(ClusterState state) throws Refusal {
+    private List<Service> services(ClusterState state) throws RejectedException {
         if (request.getServicesCount() == 0) {
             return state.services().stream().filter(service -> !service.getRemoved()).toList();
         }
         List<Service> wanted = new ArrayList<>();
         for (String reference : request.getServicesList()) {
-            Service service = Lookup.service(state, reference);
+            Service service = ObjectLookup.service(state, reference);
             if (state.rollout(service.getId()).isEmpty()) {
-                throw new Refusal(Refusal.Kind.NOT_FOUND, "service " + service.getName()
+                throw new RejectedException(RejectedException.Kind.NOT_FOUND, "service " + service.getName()
                         + " has no rollout: nothing was replaced since it was created or last changed");
             }
             wanted.add(service);

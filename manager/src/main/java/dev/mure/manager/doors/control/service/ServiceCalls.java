@@ -1,13 +1,13 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.doors.api.AgentQuestions;
+import dev.mure.manager.doors.api.AgentQueries;
 import dev.mure.manager.doors.api.ClusterReads;
-import dev.mure.manager.doors.api.Page;
+import dev.mure.manager.doors.api.ResultPage;
 import dev.mure.manager.doors.control.ControlMethods;
-import dev.mure.manager.doors.control.Forecasts;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.Forecaster;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetServiceRequest;
@@ -26,7 +26,7 @@ public final class ServiceCalls implements ControlMethods.Subject {
     private final IdSource ids;
     private final LongSupplier stateClock;
     private final ServiceWatches watches;
-    private final ImageChoices images;
+    private final ImageResolver images;
     private final UpdatePlans plans;
 
     /**
@@ -36,19 +36,19 @@ public final class ServiceCalls implements ControlMethods.Subject {
      * @param stateClock the state clock in milliseconds
      * @param agents of all managers
      */
-    public ServiceCalls(Forecasts forecasts, ClusterReads reads, IdSource ids, LongSupplier stateClock,
-            ServiceWatches watches, AgentQuestions agents) {
+    public ServiceCalls(Forecaster forecasts, ClusterReads reads, IdSource ids, LongSupplier stateClock,
+            ServiceWatches watches, AgentQueries agents) {
         this.ids = ids;
         this.stateClock = stateClock;
         this.watches = watches;
-        this.images = new ImageChoices(reads, agents);
+        this.images = new ImageResolver(reads, agents);
         this.plans = new UpdatePlans(forecasts, images);
     }
 
     @Override
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getCreateServiceMethod(), request -> {
-            CreateService creation = new CreateService(ids.next(), request.getSpec(), ImageChoices.login(request),
+            CreateService creation = new CreateService(ids.next(), request.getSpec(), ImageResolver.login(request),
                     images.of(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty());
             return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
         });
@@ -65,20 +65,20 @@ public final class ServiceCalls implements ControlMethods.Subject {
         methods.list(ControlGrpc.getListTasksMethod(),
                 (request, state) -> new TaskQuery(request).run(state, stateClock.getAsLong()));
         methods.list(ControlGrpc.getListRevisionsMethod(), (request, state) -> RevisionViews.of(state,
-                Lookup.service(state, request.getService()),
-                new Page.Wanted(request.getPageSize(), request.getPageToken())));
+                ObjectLookup.service(state, request.getService()),
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken())));
         methods.list(ControlGrpc.getListRolloutsMethod(),
                 (request, state) -> new RolloutQuery(request).run(state, stateClock.getAsLong()));
         methods.add(ControlGrpc.getWatchServiceMethod(), ServerCalls.asyncServerStreamingCall(
                 (request, out) -> watches.open(request, (ServerCallStreamObserver<ServiceProgress>) out)));
     }
 
-    private static ServiceView view(ClusterState state, GetServiceRequest request) throws Refusal {
-        Service service = Lookup.service(state, request.getService());
+    private static ServiceView view(ClusterState state, GetServiceRequest request) throws RejectedException {
+        Service service = ObjectLookup.service(state, request.getService());
         ServiceViews views = new ServiceViews(state);
         ServiceView view = request.getRevision() == 0
                 ? views.service(service)
-                : views.service(service, Lookup.revision(state, service, request.getRevision()));
+                : views.service(service, ObjectLookup.revision(state, service, request.getRevision()));
         return request.getForDocker() ? views.forDocker(service, view) : view;
     }
 }

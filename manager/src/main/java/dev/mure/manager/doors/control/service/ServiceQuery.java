@@ -1,8 +1,8 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Label;
 import dev.mure.v1.ListServicesRequest;
@@ -13,14 +13,14 @@ import java.util.List;
 /** Which services a client wants to see. */
 public record ServiceQuery(ListServicesRequest request) {
 
-    Page<ServiceView> run(ClusterState state) throws Refusal {
+    ResultPage<ServiceView> run(ClusterState state) throws RejectedException {
         ServiceViews views = new ServiceViews(state);
-        return Page.of(state.services().stream().filter(service -> !service.getRemoved() && matches(service)),
-                service -> Place.of(service.getName(), service.getId()),
+        return ResultPage.of(state.services().stream().filter(service -> !service.getRemoved() && matches(service)),
+                service -> PageCursor.of(service.getName(), service.getId()),
                 service -> request.getForDocker()
                         ? views.forDocker(service, views.service(service))
                         : views.service(service),
-                new Page.Wanted(request.getPageSize(), request.getPageToken()));
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
     }
 
     private boolean matches(Service service) {

@@ -4,12 +4,12 @@ import dev.mure.manager.doors.control.SentFields;
 import dev.mure.manager.doors.control.image.AnonymousVolumes;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.TaskFate;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.ClosedPorts;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.TaskCells;
-import dev.mure.manager.planning.explain.TaskTrouble;
+import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cell;
@@ -33,11 +33,11 @@ import java.util.Optional;
 public final class ServiceViews {
 
     private final ClusterState state;
-    private final TaskTrouble troubles;
+    private final TaskProblem troubles;
 
     public ServiceViews(ClusterState state) {
         this.state = state;
-        this.troubles = new TaskTrouble(state);
+        this.troubles = new TaskProblem(state);
     }
 
     /** The spec as a client would send it. */
@@ -131,7 +131,7 @@ public final class ServiceViews {
         return (int) Slot.existingOf(state, service.getId())
                 .stream()
                 .filter(slot -> slot.tasks().stream().anyMatch(task -> current.inRun(task)
-                        && TaskFate.accomplished(state, task)))
+                        && EffectiveTaskState.accomplished(state, task)))
                 .count();
     }
 
@@ -144,7 +144,7 @@ public final class ServiceViews {
 
     /** Those on nodes that are down don't count. */
     public int runningTasks(Service service) {
-        return (int) state.tasksOfService(service.getId()).stream().filter(task -> TaskFate.runs(state, task)).count();
+        return (int) state.tasksOfService(service.getId()).stream().filter(task -> EffectiveTaskState.runs(state, task)).count();
     }
 
     TaskView task(Task task, Cell cell) {
@@ -158,7 +158,7 @@ public final class ServiceViews {
                 .setNodeName(state.node(task.getNodeId()).map(Node::getName).orElse(""))
                 .setGlobal(service.filter(Service::hasGlobal).isPresent())
                 .setTrouble(troubles.of(task))
-                .setLost(TaskFate.lost(state, task))
+                .setLost(EffectiveTaskState.lost(state, task))
                 .setCell(cell)
                 .setJobRun(service.filter(Service::hasJob)
                         .map(job -> CurrentSpec.run(state, job.getId(), task.getRevision()))

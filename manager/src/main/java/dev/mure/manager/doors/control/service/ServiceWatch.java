@@ -3,7 +3,7 @@ package dev.mure.manager.doors.control.service;
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.Freshness;
 import dev.mure.manager.doors.forwarding.Quorum;
-import dev.mure.manager.state.limits.Parts;
+import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceProgress;
@@ -128,7 +128,7 @@ final class ServiceWatch {
             out.onNext(progress);
             return;
         }
-        List<List<TaskView>> parts = Parts.of(progress.getTasksList(), pageSize);
+        List<List<TaskView>> parts = MessageChunks.of(progress.getTasksList(), pageSize);
         ServiceProgress.Builder message = progress.toBuilder();
         for (int i = 0; i < parts.size(); i++) {
             out.onNext(message.clearTasks().addAllTasks(parts.get(i)).setMore(i + 1 < parts.size()).build());

@@ -4,10 +4,10 @@ import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.ClusterReads;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.api.StreamThread;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.doors.forwarding.Quorum;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -82,13 +82,13 @@ public final class ServiceWatches implements AutoCloseable {
             ClusterState start = request.getMinIndex() == 0
                     ? reads.read(request.getConsistency(), startLimit)
                     : state.awaitIndex(request.getMinIndex(), startLimit);
-            watch.of(Lookup.service(start, request.getService()));
+            watch.of(ObjectLookup.service(start, request.getService()));
             watches.add(watch);
             if (closed) {
                 watch.stop();
             }
             watch.run(state, quorum);
-        } catch (Refusal e) {
+        } catch (RejectedException e) {
             watch.fail(Statuses.of(e));
         } catch (TimeoutException e) {
             watch.fail(Statuses.of(e));

@@ -1,10 +1,10 @@
 package dev.mure.manager.doors.control.service;
 
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.explain.TaskCells;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ListTasksRequest;
@@ -19,18 +19,18 @@ import java.util.stream.Stream;
 /** Which tasks a client wants to see: by service, then slot, the newest first. */
 record TaskQuery(ListTasksRequest request) {
 
-    Page<TaskView> run(ClusterState state, long nowMillis) throws Refusal {
+    ResultPage<TaskView> run(ClusterState state, long nowMillis) throws RejectedException {
         ServiceViews views = new ServiceViews(state);
         TaskCells cells = new TaskCells(state, nowMillis);
-        return Page.of(services(state).flatMap(service -> state.tasksOfService(service.id())
+        return ResultPage.of(services(state).flatMap(service -> state.tasksOfService(service.id())
                 .stream()
                 .filter(task -> matches(state, task))
                 .map(task -> new Listed(service.task(task), task))), Listed::place,
                 listed -> withSpec(state, views.task(listed.task, cells.of(listed.task))),
-                new Page.Wanted(request.getPageSize(), request.getPageToken()));
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
     }
 
-    private record Listed(Place place, Task task) {}
+    private record Listed(PageCursor place, Task task) {}
 
     private TaskView withSpec(ClusterState state, TaskView view) {
         Task task = view.getTask();
@@ -42,19 +42,19 @@ record TaskQuery(ListTasksRequest request) {
     }
 
     /** Services that are being removed still have tasks, and so has nobody: tasks that no manager knew. */
-    private Stream<Place> services(ClusterState state) throws Refusal {
+    private Stream<PageCursor> services(ClusterState state) throws RejectedException {
         if (request.getServicesCount() == 0) {
-            return Stream.concat(state.services().stream().map(TaskQuery::place), Stream.of(Place.of("", "")));
+            return Stream.concat(state.services().stream().map(TaskQuery::place), Stream.of(PageCursor.of("", "")));
         }
         List<Service> wanted = new ArrayList<>();
         for (String reference : request.getServicesList()) {
-            wanted.add(Lookup.service(state, reference));
+            wanted.add(ObjectLookup.service(state, reference));
         }
         return wanted.stream().distinct().map(TaskQuery::place);
     }
 
-    private static Place place(Service service) {
-        return Place.of(service.getName(), service.getId());
+    private static PageCursor place(Service service) {
+        return PageCursor.of(service.getName(), service.getId());
     }
 
     private boolean matches(ClusterState state, Task task) {

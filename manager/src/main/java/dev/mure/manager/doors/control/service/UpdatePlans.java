@@ -1,12 +1,12 @@
 package dev.mure.manager.doors.control.service;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.doors.control.Forecasts;
-import dev.mure.manager.doors.control.Forecasts.Trial;
+import dev.mure.manager.doors.control.Forecaster;
+import dev.mure.manager.doors.control.Forecaster.Trial;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDifference;
 import dev.mure.v1.ControlRolloutResponse;
@@ -28,20 +28,20 @@ import java.util.Locale;
 /** Says what an update of a service would do, or a word to its rollout. What would be refused is, for the same reason. */
 final class UpdatePlans {
 
-    private final Forecasts forecasts;
-    private final ImageChoices images;
+    private final Forecaster forecasts;
+    private final ImageResolver images;
 
-    UpdatePlans(Forecasts forecasts, ImageChoices images) {
+    UpdatePlans(Forecaster forecasts, ImageResolver images) {
         this.forecasts = forecasts;
         this.images = images;
     }
 
     PlanUpdateResponse plan(UpdateServiceRequest update)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         Trial<UpdateServiceResponse> trial = forecasts.trial(new UpdateService(update, images.of(update)));
         UpdateServiceResponse answer = trial.decided().answer();
         Service service = trial.state().service(answer.getId()).orElseThrow();
-        ServiceSpec wanted = SettledSpec.of(trial.state(), answer.getId(), update.getSpec());
+        ServiceSpec wanted = ResolvedSpec.of(trial.state(), answer.getId(), update.getSpec());
         return forecast(trial, answer.getId())
                 .setEffect(answer.getEffect())
                 .setRevision(answer.getRevision())
@@ -52,7 +52,7 @@ final class UpdatePlans {
     }
 
     PlanUpdateResponse plan(PlanRolloutRequest request)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         return switch (request.getChangeCase()) {
             case CONTROL -> {
                 Trial<ControlRolloutResponse> trial = forecasts.trial(new ControlRollout(request.getControl()));
@@ -63,7 +63,7 @@ final class UpdatePlans {
                 yield steered(trial, trial.decided().answer().getId(), trial.decided().answer().getRevision());
             }
             case CHANGE_NOT_SET ->
-                    throw new Refusal(Refusal.Kind.INVALID, "change: say what is to be planned: control or rollback");
+                    throw new RejectedException(RejectedException.Kind.INVALID, "change: say what is to be planned: control or rollback");
         };
     }
 

@@ -2,17 +2,17 @@ package dev.mure.manager.doors.control.service;
 
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.doors.control.SentFields;
 import dev.mure.manager.doors.control.image.AnonymousVolumes;
-import dev.mure.manager.planning.Arrivals;
+import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.rollout.RolloutControl;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
-import dev.mure.manager.state.spec.FilledSpec;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.SpecDefaults;
@@ -42,28 +42,28 @@ import java.util.Optional;
  * @param image what was looked up for it; another image than that of the current revision is a change like any other
  * @param keepsRun whether a job continues its run whatever changes; otherwise it does so only for a change of its placement
  */
-public record UpdateService(UpdateServiceRequest request, LookedUpImage image,
+public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         boolean keepsRun) implements Decision<UpdateServiceResponse> {
 
-    public UpdateService(UpdateServiceRequest request, LookedUpImage image) {
+    public UpdateService(UpdateServiceRequest request, ResolvedImage image) {
         this(request, image, false);
     }
 
     @Override
-    public Decided<UpdateServiceResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
-        Service service = Lookup.service(pending, request.getService());
+    public DecisionResult<UpdateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Service service = ObjectLookup.service(pending, request.getService());
         requireUnchangedSince(service);
-        if (Arrivals.isUnderWay(service)) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "service " + service.getName()
+        if (ImportPhases.isUnderWay(service)) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
                     + " is on its way from Docker Swarm: let 'mure import' finish, or type it again");
         }
         RequestChecks.requireValid(() -> SpecValidation.check(request.getSpec()));
         ServiceSpec before = SpecDefaults.complete(new ServiceViews(pending).spec(service));
         ServiceSpec after = SpecDefaults.complete(
-                SettledSpec.of(pending, service.getId(), request.getSpec()), before);
+                ResolvedSpec.of(pending, service.getId(), request.getSpec()), before);
         requireSameIdentity(before, after);
-        SettledSpec.requireVolumes(pending, before.getTask(), after.getTask());
-        GivenLogin login = ImageChoices.login(request);
+        ResolvedSpec.requireVolumes(pending, before.getTask(), after.getTask());
+        RequestLogin login = ImageResolver.login(request);
         login.requireFor(after.getTask());
         String digest = pending.currentRevision(service).map(Revision::getImageDigest).orElse("");
         boolean sameImage = image.digest().isEmpty() || image.digest().get().equals(digest);
@@ -75,32 +75,32 @@ public record UpdateService(UpdateServiceRequest request, LookedUpImage image,
                     : newRevision(pending, service, after, login, digest(before, after, digest), 0, List.of(),
                             nowMillis);
         }
-        Optional<String> late = LatePorts.node(pending, service, before, after);
+        Optional<String> late = UnreachablePorts.node(pending, service, before, after);
         return late.isPresent()
-                ? newRevision(pending, service, after.toBuilder().setTask(LatePorts.anew(after.getTask())).build(),
-                        login, digest, 0, List.of(LatePorts.warning(late.get())), nowMillis)
+                ? newRevision(pending, service, after.toBuilder().setTask(UnreachablePorts.anew(after.getTask())).build(),
+                        login, digest, 0, List.of(UnreachablePorts.warning(late.get())), nowMillis)
                 : change(pending, service, before, after, login, nowMillis);
     }
 
     /** Somebody changed the service since the client read it. */
-    static Refusal outOfSequence(Service service, long version) {
-        return new Refusal(Refusal.Kind.CONFLICT, "update out of sequence: service " + service.getName()
+    static RejectedException outOfSequence(Service service, long version) {
+        return new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: service " + service.getName()
                 + " is at version " + service.getSpecVersion() + ", not " + Long.toUnsignedString(version)
                 + ": read it again and repeat the change");
     }
 
-    private void requireUnchangedSince(Service service) throws Refusal {
+    private void requireUnchangedSince(Service service) throws RejectedException {
         if (service.getSpecVersion() != request.getSpecVersion()) {
             throw outOfSequence(service, request.getSpecVersion());
         }
         if (request.getIfRevision() != 0 && request.getIfRevision() != service.getRevision()) {
-            throw new Refusal(Refusal.Kind.CONFLICT, "if-revision: service " + service.getName() + " is at revision "
+            throw new RejectedException(RejectedException.Kind.CONFLICT, "if-revision: service " + service.getName() + " is at revision "
                     + service.getRevision() + ", not " + Long.toUnsignedString(request.getIfRevision())
                     + ": look at what changed and repeat the update");
         }
     }
 
-    private static void requireSameIdentity(ServiceSpec before, ServiceSpec after) throws Refusal {
+    private static void requireSameIdentity(ServiceSpec before, ServiceSpec after) throws RejectedException {
         RequestChecks.require(after.getName().equals(before.getName()),
                 "renaming services is not supported: this one is called " + before.getName());
         RequestChecks.require(after.getModeCase() == before.getModeCase(),
@@ -116,8 +116,8 @@ public record UpdateService(UpdateServiceRequest request, LookedUpImage image,
     }
 
     /** @param continuesRun the run of a job that goes on; 0 if none does */
-    private Decided<UpdateServiceResponse> newRevision(ClusterState pending, Service service, ServiceSpec after,
-            GivenLogin login, String digest, long continuesRun, List<String> warnings, long nowMillis) {
+    private DecisionResult<UpdateServiceResponse> newRevision(ClusterState pending, Service service, ServiceSpec after,
+            RequestLogin login, String digest, long continuesRun, List<String> warnings, long nowMillis) {
         long number = 1 + pending.revisionsOf(service.getId()).stream()
                 .mapToLong(Revision::getNumber)
                 .reduce(service.getRevision(), Math::max);
@@ -130,7 +130,7 @@ public record UpdateService(UpdateServiceRequest request, LookedUpImage image,
                 .setContinuesRun(continuesRun)
                 .setTagMoved(CurrentSpec.tagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
                 .setHostnameIsNodeName(
-                        FilledSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
+                        ExpandedSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
                 .build();
         List<Mutation> mutations = new ArrayList<>(TaskPolicies.intoRevisions(pending, service, after.getTask()));
         mutations.add(Mutation.newBuilder().setPutRevision(
@@ -140,8 +140,8 @@ public record UpdateService(UpdateServiceRequest request, LookedUpImage image,
         return decided(pending, service, Effect.NEW_REVISION, number, mutations, warnings);
     }
 
-    private Decided<UpdateServiceResponse> change(ClusterState pending, Service service, ServiceSpec before,
-            ServiceSpec after, GivenLogin login, long nowMillis) throws Refusal {
+    private DecisionResult<UpdateServiceResponse> change(ClusterState pending, Service service, ServiceSpec before,
+            ServiceSpec after, RequestLogin login, long nowMillis) throws RejectedException {
         List<Mutation> mutations = new ArrayList<>();
         boolean changed = !after.equals(before);
         if (changed || request.hasSent()) {
@@ -191,7 +191,7 @@ public record UpdateService(UpdateServiceRequest request, LookedUpImage image,
         return after.toBuilder().setReplicated(before.getReplicated()).build().equals(before);
     }
 
-    private static List<Mutation> resume(ClusterState state, String serviceId, long nowMillis) throws Refusal {
+    private static List<Mutation> resume(ClusterState state, String serviceId, long nowMillis) throws RejectedException {
         Service service = state.service(serviceId).orElseThrow();
         return ControlRollout.mutationsOf(RolloutControl.resume(state, service, nowMillis));
     }
@@ -223,9 +223,9 @@ public record UpdateService(UpdateServiceRequest request, LookedUpImage image,
                 .build();
     }
 
-    private Decided<UpdateServiceResponse> decided(ClusterState pending, Service service, Effect effect,
+    private DecisionResult<UpdateServiceResponse> decided(ClusterState pending, Service service, Effect effect,
             long revision, List<Mutation> mutations, List<String> warnings) {
-        return new Decided<>(mutations, Optional.empty(), UpdateServiceResponse.newBuilder()
+        return new DecisionResult<>(mutations, Optional.empty(), UpdateServiceResponse.newBuilder()
                 .setId(service.getId())
                 .setEffect(effect)
                 .setRevision(revision)

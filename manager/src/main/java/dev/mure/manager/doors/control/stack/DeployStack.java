@@ -2,14 +2,14 @@ package dev.mure.manager.doors.control.stack;
 
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.stack.StackStates;
-import dev.mure.manager.planning.stack.Turns;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.planning.stack.ReadySteps;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.StackValidation;
 import dev.mure.v1.DeployStackRequest;
@@ -29,7 +29,7 @@ import java.util.Optional;
 final class DeployStack implements Decision<DeployStackResponse> {
 
     private final DeployStackRequest request;
-    private final Map<String, LookedUpImage> images;
+    private final Map<String, ResolvedImage> images;
     private final IdSource ids;
     private final String author;
 
@@ -39,7 +39,7 @@ final class DeployStack implements Decision<DeployStackResponse> {
      * @param images what was looked up, by service
      * @param author who asks for it
      */
-    DeployStack(DeployStackRequest request, Map<String, LookedUpImage> images, IdSource ids, String author) {
+    DeployStack(DeployStackRequest request, Map<String, ResolvedImage> images, IdSource ids, String author) {
         this.request = request;
         this.images = images;
         this.ids = ids;
@@ -47,18 +47,18 @@ final class DeployStack implements Decision<DeployStackResponse> {
     }
 
     @Override
-    public Decided<DeployStackResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<DeployStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         StackSpec spec = request.getStack();
         checkStructure(spec);
-        Optional<NamedObject> known = Stacks.known(pending, spec.getName());
+        Optional<NamedObject> known = StackMembers.known(pending, spec.getName());
         Stack present = known.map(NamedObject::getStack)
                 .filter(stack -> StackStates.underWay(stack.getRollout())
-                        || !Stacks.services(pending, spec.getName()).isEmpty())
+                        || !StackMembers.services(pending, spec.getName()).isEmpty())
                 .orElse(Stack.getDefaultInstance());
         boolean replaces = StackStates.underWay(present.getRollout());
         StackRollout unfinished = replaces ? present.getRollout() : StackRollout.getDefaultInstance();
 
-        Series series = new Series(pending, nowMillis);
+        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
         DeployStackResponse.Builder answer = DeployStackResponse.newBuilder();
         StackRollout.Builder rollout = StackRollout.newBuilder()
                 .setIndex(pending.index() + 1)
@@ -68,32 +68,32 @@ final class DeployStack implements Decision<DeployStackResponse> {
                 .addAllReplacedFileIds(unfinished.getReplacedFileIdsList())
                 .addAllNewObjectIds(unfinished.getNewObjectIdsList());
         new StackObjects(series, ids, rollout, answer).make(spec);
-        FileUsers files = new FileUsers(series.state(), rollout.getReplacedFileIdsList());
+        FileConsumers files = new FileConsumers(series.state(), rollout.getReplacedFileIdsList());
         rollout.addAllSteps(
-                new StackSteps(series, ids, images, files, answer).of(request, StackStates.deployed(present),
+                new StackPlanBuilder(series, ids, images, files, answer).of(request, StackStates.deployed(present),
                         unfinished));
 
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);
         StackStates.lastCompleted(present).ifPresent(next::setPrevious);
         boolean changes = replaces || rollout.getReplacedFileIdsCount() > 0
-                || rollout.getStepsList().stream().anyMatch(Turns::isOpen);
+                || rollout.getStepsList().stream().anyMatch(ReadySteps::isOpen);
         // Another order or record is noted too, and that what runs after a rollback is wanted.
         if (changes || present.getRollout().getState() != RolloutState.ROLLOUT_STATE_COMPLETED
                 || !StackStates.dependencies(present).equals(StackStates.dependencies(next.build()))
                 || !StackStates.deployed(present).equals(StackStates.deployed(next.build()))) {
             String id = known.map(NamedObject::getId).orElseGet(ids::next);
-            StackProgress.begin(series, ids,
+            ReconcileStack.begin(series, ids,
                     NamedObject.newBuilder().setId(id).setName(spec.getName()).setStack(next).build());
             answer.addAllWarnings(JobWarnings.of(series.state(),
                     series.state().object(id).orElseThrow().getStack().getRollout(), nowMillis));
         }
-        return new Decided<>(series.mutations(), Optional.empty(), answer
+        return new DecisionResult<>(series.mutations(), Optional.empty(), answer
                 .setRolloutIndex(changes ? rollout.getIndex() : 0)
                 .setIndex(NextState.index(pending, series.mutations()))
                 .build());
     }
 
-    static void checkStructure(StackSpec spec) throws Refusal {
+    static void checkStructure(StackSpec spec) throws RejectedException {
         RequestChecks.requireValid(() -> StackValidation.checkStructure(spec));
     }
 }

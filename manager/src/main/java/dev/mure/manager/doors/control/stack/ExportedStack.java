@@ -3,7 +3,7 @@ package dev.mure.manager.doors.control.stack;
 import dev.mure.manager.doors.control.service.PinnedNetworks;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.planning.stack.StackStates;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
@@ -23,18 +23,18 @@ import java.util.stream.Collectors;
 /** What runs of a stack, by names and without ids, so that it holds in another cluster too. What is in secrets never leaves the managers. */
 record ExportedStack(ClusterState state, String name) {
 
-    ExportStackResponse answer() throws Refusal {
-        List<Service> services = Stacks.services(state, name);
+    ExportStackResponse answer() throws RejectedException {
+        List<Service> services = StackMembers.services(state, name);
         if (services.isEmpty()) {
-            throw Stacks.notFound(name);
+            throw StackMembers.notFound(name);
         }
-        Stack known = Stacks.known(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        Stack known = StackMembers.known(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
         ExportStackResponse.Builder answer = ExportStackResponse.newBuilder();
         if (StackStates.underWay(known.getRollout())) {
             answer.addWarnings("stack " + name + " is being changed: this is what its services are just now");
         }
         StackSpec.Builder stack = answer.getStackBuilder().setName(name);
-        Stacks.objects(state, name).forEach(object -> add(stack, object));
+        StackMembers.objects(state, name).forEach(object -> add(stack, object));
         Set<String> names = services.stream().map(Service::getName).collect(Collectors.toSet());
         Map<String, List<String>> dependencies = StackStates.dependencies(known);
         Map<String, DeployedSettings> deployed = StackStates.deployed(known);

@@ -1,13 +1,13 @@
 package dev.mure.manager.doors.control.stack;
 
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.RestartPolicy;
@@ -24,10 +24,10 @@ import java.util.List;
  * Rolls back a job, whose work can't be undone. An unfinished job stays with its tasks and their logs, but starts
  * nothing more: a retry would run against the previous release.
  */
-record JobRollback(Series series, Service job) {
+record JobRollback(TransactionBuilder series, Service job) {
 
     /** Returns false if the job is to be removed instead: it never ran, or the deployment added it and it finished. */
-    boolean keep(StackStep.Builder step) throws Refusal {
+    boolean keep(StackStep.Builder step) throws RejectedException {
         if (JobRuns.isFinished(series.state(), job)) {
             return step.hasBefore();
         }
@@ -41,7 +41,7 @@ record JobRollback(Series series, Service job) {
         if (spec.hasReplicatedJob()) {
             spec.getReplicatedJobBuilder().setTotalCompletions(attempted);
         }
-        series.add(new UpdateService(ServiceTurn.request(job, spec.build()).build(), LookedUpImage.NONE));
+        series.add(new UpdateService(StepApplier.request(job, spec.build()).build(), ResolvedImage.NONE));
         series.add(slots.stream().flatMap(slot -> cancel(slot).stream()).toList());
         step.setDeployed(ManualChanges.record(spec.build(), false).toBuilder()
                 .setUnfinishedRevision(job.getRevision()));

@@ -3,9 +3,9 @@ package dev.mure.manager.doors.control.stack;
 import dev.mure.manager.doors.control.object.RemoveNetwork;
 import dev.mure.manager.doors.control.service.RemoveService;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RemoveStackResponse;
@@ -20,13 +20,13 @@ import java.util.Optional;
 record RemoveStack(String name, IdSource ids) implements Decision<RemoveStackResponse> {
 
     @Override
-    public Decided<RemoveStackResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
-        Series series = new Series(pending, nowMillis);
-        List<Service> services = Stacks.services(pending, name);
-        List<NamedObject> remains = Stacks.objects(pending, name);
-        Optional<NamedObject> known = Stacks.known(pending, name);
+    public DecisionResult<RemoveStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
+        List<Service> services = StackMembers.services(pending, name);
+        List<NamedObject> remains = StackMembers.objects(pending, name);
+        Optional<NamedObject> known = StackMembers.known(pending, name);
         if (services.isEmpty() && remains.isEmpty() && known.isEmpty()) {
-            throw Stacks.notFound(name);
+            throw StackMembers.notFound(name);
         }
         RemoveStackResponse.Builder answer = RemoveStackResponse.newBuilder().setIndex(pending.index() + 1);
         for (Service service : services) {
@@ -44,7 +44,7 @@ record RemoveStack(String name, IdSource ids) implements Decision<RemoveStackRes
                 .setName(name)
                 .setStack(Stack.newBuilder().setRemoved(true))
                 .build());
-        return new Decided<>(series.mutations(), Optional.empty(), answer.build());
+        return new DecisionResult<>(series.mutations(), Optional.empty(), answer.build());
     }
 
     private static StackChange change(String kind, String name, Effect effect) {

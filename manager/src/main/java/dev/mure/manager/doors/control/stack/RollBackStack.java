@@ -1,12 +1,12 @@
 package dev.mure.manager.doors.control.stack;
 
 import dev.mure.manager.doors.api.NextState;
-import dev.mure.manager.doors.control.Lookup;
+import dev.mure.manager.doors.control.ObjectLookup;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.stack.StackStates;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.NamedObject;
@@ -22,29 +22,29 @@ import java.util.Optional;
 record RollBackStack(String name, IdSource ids, String author) implements Decision<RollBackStackResponse> {
 
     @Override
-    public Decided<RollBackStackResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
-        Optional<NamedObject> known = Stacks.known(pending, name);
+    public DecisionResult<RollBackStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Optional<NamedObject> known = StackMembers.known(pending, name);
         Stack stack = known.map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
-        if (Stacks.services(pending, name).isEmpty() && !StackStates.underWay(stack.getRollout())) {
-            throw Stacks.notFound(name);
+        if (StackMembers.services(pending, name).isEmpty() && !StackStates.underWay(stack.getRollout())) {
+            throw StackMembers.notFound(name);
         }
         StackRollout target = StackStates.rollbackTarget(stack)
-                .orElseThrow(() -> new Refusal(Refusal.Kind.FAILED_PRECONDITION, "stack " + Lookup.plain(name)
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "stack " + ObjectLookup.plain(name)
                         + " has no earlier deployment to go back to: deploy the files that you want"));
-        Series series = new Series(pending, nowMillis);
+        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();
             if (!StackStates.underWay(target)) {
                 catchUp(rollout, stack);
             }
-            new StackRun(series, ids, rollout).turnBack("manually requested rollback");
+            new StackRolloutRound(series, ids, rollout).turnBack("manually requested rollback");
             Stack.Builder next = stack.toBuilder().setRollout(rollout);
             if (target.getIndex() == stack.getPrevious().getIndex()) {
                 next.clearPrevious();
             }
-            StackProgress.begin(series, ids, known.orElseThrow().toBuilder().setStack(next).build());
+            ReconcileStack.begin(series, ids, known.orElseThrow().toBuilder().setStack(next).build());
         }
-        return new Decided<>(series.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
+        return new DecisionResult<>(series.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
                 .setRolloutIndex(target.getIndex())
                 .setIndex(NextState.index(pending, series.mutations()))
                 .build());

@@ -1,20 +1,20 @@
 package dev.mure.manager.doors.control.stack;
 
-import dev.mure.manager.doors.api.AgentQuestions;
+import dev.mure.manager.doors.api.AgentQueries;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.ClusterReads;
-import dev.mure.manager.doors.api.Page;
-import dev.mure.manager.doors.api.Place;
+import dev.mure.manager.doors.api.ResultPage;
+import dev.mure.manager.doors.api.PageCursor;
 import dev.mure.manager.doors.control.ControlMethods;
-import dev.mure.manager.doors.control.service.ImageChoices;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.ImageResolver;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.DeployStackRequest;
@@ -32,7 +32,7 @@ public final class StackCalls implements ControlMethods.Subject {
     private final Decisions decisions;
     private final IdSource ids;
     private final LongSupplier stateClock;
-    private final ImageChoices images;
+    private final ImageResolver images;
 
     /**
      * Those of one manager.
@@ -42,11 +42,11 @@ public final class StackCalls implements ControlMethods.Subject {
      * @param agents of all managers
      */
     public StackCalls(Decisions decisions, ClusterReads reads, IdSource ids, LongSupplier stateClock,
-            AgentQuestions agents) {
+            AgentQueries agents) {
         this.decisions = decisions;
         this.ids = ids;
         this.stateClock = stateClock;
-        this.images = new ImageChoices(reads, agents);
+        this.images = new ImageResolver(reads, agents);
     }
 
     @Override
@@ -63,17 +63,17 @@ public final class StackCalls implements ControlMethods.Subject {
     }
 
     /** A wrong name of the stack is told as that, not as one of each service. */
-    private Map<String, LookedUpImage> lookUp(DeployStackRequest request) throws Refusal, InterruptedException {
+    private Map<String, ResolvedImage> lookUp(DeployStackRequest request) throws RejectedException, InterruptedException {
         DeployStack.checkStructure(request.getStack());
         return images.of(request);
     }
 
     /** The leader's thread only gives the state. */
     private PlanStackResponse plan(DeployStackRequest request)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Map<String, LookedUpImage> found = lookUp(request);
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        Map<String, ResolvedImage> found = lookUp(request);
         ClusterState state =
-                decisions.commit((pending, _) -> Decided.unchanged(pending), LeaderForwarding.timeLeft());
+                decisions.commit((pending, _) -> DecisionResult.unchanged(pending), LeaderForwarding.timeLeft());
         DeployStackResponse planned =
                 new DeployStack(request, found, ids, "").decide(state, stateClock.getAsLong()).answer();
         return PlanStackResponse.newBuilder()
@@ -83,13 +83,13 @@ public final class StackCalls implements ControlMethods.Subject {
                 .build();
     }
 
-    private Page<StackView> list(ClusterState state, ListStacksRequest request) throws Refusal {
+    private ResultPage<StackView> list(ClusterState state, ListStacksRequest request) throws RejectedException {
         StackViews stacks = new StackViews(state, stateClock.getAsLong());
         for (String name : request.getNamesList()) {
             stacks.require(name);
         }
         Stream<String> names = request.getNamesCount() == 0 ? stacks.names() : request.getNamesList().stream();
-        return Page.of(names.distinct().sorted(), name -> Place.of(name, ""), stacks::view,
-                new Page.Wanted(request.getPageSize(), request.getPageToken()));
+        return ResultPage.of(names.distinct().sorted(), name -> PageCursor.of(name, ""), stacks::view,
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
     }
 }

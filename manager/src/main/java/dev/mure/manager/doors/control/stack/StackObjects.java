@@ -6,9 +6,9 @@ import dev.mure.manager.doors.control.object.PutFile;
 import dev.mure.manager.doors.control.object.RemoveFile;
 import dev.mure.manager.doors.control.object.RemoveNetwork;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
 import dev.mure.v1.DeployStackResponse;
@@ -33,9 +33,9 @@ import java.util.Optional;
  * @param rollout gets what there is to take back
  * @param answer gets what became of each
  */
-record StackObjects(Series series, IdSource ids, StackRollout.Builder rollout, DeployStackResponse.Builder answer) {
+record StackObjects(TransactionBuilder series, IdSource ids, StackRollout.Builder rollout, DeployStackResponse.Builder answer) {
 
-    void make(StackSpec stack) throws Refusal {
+    void make(StackSpec stack) throws RejectedException {
         for (StackNetwork network : stack.getNetworksList()) {
             note(KindCase.NETWORK, network.getName(), make(stack.getName(), network));
         }
@@ -47,7 +47,7 @@ record StackObjects(Series series, IdSource ids, StackRollout.Builder rollout, D
         }
     }
 
-    private Effect make(String stack, StackNetwork network) throws Refusal {
+    private Effect make(String stack, StackNetwork network) throws RejectedException {
         Optional<NamedObject> known = series.state().objectNamed(KindCase.NETWORK, network.getName());
         if (known.isPresent()) {
             if (differs(known.get().getNetwork(), network.getNetwork())) {
@@ -73,17 +73,17 @@ record StackObjects(Series series, IdSource ids, StackRollout.Builder rollout, D
     }
 
     /** One that is somebody else's may be used as it is, but not changed. */
-    private Effect make(String stack, KindCase kind, StackFile file) throws Refusal {
+    private Effect make(String stack, KindCase kind, StackFile file) throws RejectedException {
         Optional<List<Label>> foreign = series.state().objectNamed(kind, file.getName())
                 .map(NamedObject::getLabelsList)
                 .filter(labels -> !StackLabel.names(labels, stack));
-        Decided<PutFile.Outcome> put = series.add(new PutFile(ids.next(), fileKind(kind), file.toBuilder()
+        DecisionResult<PutFile.Outcome> put = series.add(new PutFile(ids.next(), fileKind(kind), file.toBuilder()
                 .clearLabels()
                 .addAllLabels(foreign.orElseGet(() -> StackLabel.with(file.getLabelsList(), stack)))
                 .build()));
         if (foreign.isPresent() && put.answer().replaced().isPresent()) {
-            throw new Refusal(Refusal.Kind.ALREADY_EXISTS, word(kind) + " " + file.getName()
-                    + " exists with other content and belongs to " + Stacks.owner(foreign.get())
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, word(kind) + " " + file.getName()
+                    + " exists with other content and belongs to " + StackMembers.owner(foreign.get())
                     + ": use another name, or 'external: true'");
         }
         put.answer().replaced().ifPresent(rollout::addReplacedFileIds);
@@ -99,7 +99,7 @@ record StackObjects(Series series, IdSource ids, StackRollout.Builder rollout, D
     }
 
     /** Says whether it is gone. */
-    static boolean removeIfUnused(Series series, NamedObject object) {
+    static boolean removeIfUnused(TransactionBuilder series, NamedObject object) {
         Decision<?> removal = object.hasNetwork()
                 ? new RemoveNetwork(object.getId())
                 : new RemoveFile(RemoveFileRequest.newBuilder().setKind(fileKind(object.getKindCase()))
@@ -107,7 +107,7 @@ record StackObjects(Series series, IdSource ids, StackRollout.Builder rollout, D
         try {
             series.add(removal);
             return true;
-        } catch (Refusal inUse) {
+        } catch (RejectedException inUse) {
             return false;
         }
     }

@@ -4,11 +4,11 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.StackStates;
-import dev.mure.manager.planning.stack.StepJudge;
+import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.stack.StepStatus;
-import dev.mure.manager.planning.stack.Turns;
-import dev.mure.manager.planning.stack.WayBack;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.planning.stack.ReadySteps;
+import dev.mure.manager.planning.stack.StackRollbackPlan;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.RolloutState;
@@ -56,9 +56,9 @@ final class StackViews {
     }
 
     /** One whose first deployment was taken back is in no list, but who asks for it hears why. */
-    void require(String name) throws Refusal {
+    void require(String name) throws RejectedException {
         if (!services.containsKey(name) && !stacks.containsKey(name)) {
-            throw Stacks.notFound(name);
+            throw StackMembers.notFound(name);
         }
     }
 
@@ -68,19 +68,19 @@ final class StackViews {
         StackView.Builder view = summary(rollout).setName(name)
                 .setCanRollBack(StackStates.rollbackTarget(stack).isPresent())
                 .addAllWarnings(JobWarnings.of(state, rollout, nowMillis));
-        SortedMap<String, StepStatus> statuses = StepJudge.judge(state, rollout, nowMillis);
+        SortedMap<String, StepStatus> statuses = StepEvaluator.judge(state, rollout, nowMillis);
         JobWaits jobs = new JobWaits(state, rollout, nowMillis);
-        Turns turns = new Turns(state, rollout, jobs);
+        ReadySteps turns = new ReadySteps(state, rollout, jobs);
         SortedSet<String> others = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
         for (StackStep step : rollout.getStepsList()) {
-            if (others.remove(step.getServiceName()) || Turns.isOpen(step)) {
+            if (others.remove(step.getServiceName()) || ReadySteps.isOpen(step)) {
                 List<String> awaited = step.getProgress() == Progress.WAITING ? turns.awaited(step) : List.of();
                 Optional<String> job = jobs.holder(step).filter(_ -> awaited.isEmpty());
-                boolean mayStay = StackStates.rollback(rollout) && WayBack.isUnfinishedJob(state, step);
+                boolean mayStay = StackStates.rollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
                 view.addServices(counted(step.getServiceName())
                         .addAllDependsOn(step.getDependsOnList())
                         .setProgress(step.getProgress())
-                        .setGoes(step.getGoes() && Turns.isOpen(step) && !mayStay)
+                        .setGoes(step.getGoes() && ReadySteps.isOpen(step) && !mayStay)
                         .setMessage(job.map(holder -> waitsForJob(step, holder)).orElseGet(() -> awaited.isEmpty()
                                 ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::words)
                                         .orElse("")

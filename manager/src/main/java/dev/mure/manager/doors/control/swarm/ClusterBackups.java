@@ -53,19 +53,19 @@ public final class ClusterBackups {
         // Both only wake: the caller's thread serves the call's events, so it must not be the one that waits.
         out.setOnReadyHandler(parts::wake);
         out.setOnCancelHandler(parts::wake);
-        Duration patience = LeaderForwarding.timeLeft();
+        Duration timeout = LeaderForwarding.timeLeft();
         StreamThread.start("backup", () -> {
             try {
-                send(parts, patience);
+                send(parts, timeout);
             } finally {
                 places.release();
             }
         });
     }
 
-    private void send(Parts parts, Duration patience) {
+    private void send(Parts parts, Duration timeout) {
         try {
-            ClusterState state = reads.linearizable(patience);
+            ClusterState state = reads.linearizable(timeout);
             parts.send(BackUpClusterResponse.newBuilder()
                     .setHeader(BackupContent.header(state, clock.instant(), MureVersion.OWN))
                     .build());

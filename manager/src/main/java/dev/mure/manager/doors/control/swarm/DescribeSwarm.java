@@ -1,6 +1,6 @@
 package dev.mure.manager.doors.control.swarm;
 
-import dev.mure.manager.doors.forwarding.LeaderLink;
+import dev.mure.manager.doors.forwarding.LeaderClient;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -17,10 +17,10 @@ public final class DescribeSwarm {
 
     private static final Duration ASK = Duration.ofMillis(800);
 
-    private final LeaderLink leader;
+    private final LeaderClient leader;
     private final View own;
 
-    public DescribeSwarm(LeaderLink leader, View own) {
+    public DescribeSwarm(LeaderClient leader, View own) {
         this.leader = leader;
         this.own = own;
     }
@@ -29,7 +29,7 @@ public final class DescribeSwarm {
         if (!request.getOwnView() && leader.address().isPresent()) {
             var answer = leader.ask(ControlGrpc.getGetSwarmStatusMethod(),
                     GetSwarmStatusRequest.newBuilder().setOwnView(true).build(), ASK);
-            if (answer instanceof LeaderLink.Outcome.Answered<GetSwarmStatusResponse>(GetSwarmStatusResponse seen)) {
+            if (answer instanceof LeaderClient.Outcome.Answered<GetSwarmStatusResponse>(GetSwarmStatusResponse seen)) {
                 return withSelf(seen);
             }
         }

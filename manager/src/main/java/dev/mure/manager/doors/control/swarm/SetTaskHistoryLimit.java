@@ -3,9 +3,9 @@ package dev.mure.manager.doors.control.swarm;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
@@ -20,13 +20,13 @@ public record SetTaskHistoryLimit(int limit) implements Decision<SetTaskHistoryL
     private static final int MOST = 1_000;
 
     @Override
-    public Decided<SetTaskHistoryLimitResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<SetTaskHistoryLimitResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.require(limit >= 0 && limit <= MOST, "task history limit: must be from 0 to " + MOST);
         Cluster cluster = ClusterAuthority.of(pending).cluster();
         List<Mutation> mutations = cluster.getTaskHistoryLimit() == limit
                 ? List.of()
                 : List.of(Mutation.newBuilder().setPutCluster(cluster.toBuilder().setTaskHistoryLimit(limit)).build());
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 SetTaskHistoryLimitResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 }

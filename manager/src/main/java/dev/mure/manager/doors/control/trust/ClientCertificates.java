@@ -8,7 +8,7 @@ import dev.mure.manager.doors.forwarding.LeaderForwarding;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.OperatorKey;
@@ -40,7 +40,7 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
     private static final int ID_BYTES = 6;
 
     IssueClientCertificateResponse issue(IssueClientCertificateRequest request, Decisions decisions)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         PublicKey key = key(request.getPublicKey());
         Instant now = CertificateTime.now(wallTime);
         IssueClientCertificate.Granted granted = decisions.commit(
@@ -53,7 +53,7 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
     }
 
     RenewClientCertificateResponse renew(RenewClientCertificateRequest request, Decisions decisions)
-            throws Refusal, NotLeadingException, OutcomeUnknownException, InterruptedException {
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         PublicKey key = key(request.getPublicKey());
         Instant now = CertificateTime.now(wallTime);
         IssueClientCertificate.Granted granted = decisions.commit(
@@ -64,7 +64,7 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
                 .build();
     }
 
-    private ByteString sign(PublicKey key, IssueClientCertificate.Granted granted, Instant now) throws Refusal {
+    private ByteString sign(PublicKey key, IssueClientCertificate.Granted granted, Instant now) throws RejectedException {
         X509Certificate certificate =
                 granted.authority().authority().issue(key, granted.holder(), granted.valid(), random, now);
         log.info("Client certificate {} ({}) was given to {}, good until {}, by {}", id(digest(key)),
@@ -73,11 +73,11 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
         return ByteString.copyFrom(Certificates.encoded(certificate));
     }
 
-    private static PublicKey key(ByteString der) throws Refusal {
+    private static PublicKey key(ByteString der) throws RejectedException {
         try {
             return OperatorKey.parse(der.toByteArray());
         } catch (IllegalArgumentException e) {
-            throw new Refusal(Refusal.Kind.INVALID, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.control.trust;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.vault.DataKey;
 import dev.mure.manager.replication.vault.KeyRing;
 import dev.mure.manager.replication.vault.UnlockKey;
@@ -53,9 +53,9 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
         return state.cluster().flatMap(cluster -> UnlockKey.in(cluster.getEncryption()));
     }
 
-    public static Cluster cluster(ClusterState state) throws Refusal {
+    public static Cluster cluster(ClusterState state) throws RejectedException {
         return state.cluster()
-                .orElseThrow(() -> new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "this cluster is not initialised yet"));
     }
 

@@ -7,9 +7,9 @@ import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;
 import dev.mure.trust.OperatorIdentity;
@@ -49,7 +49,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
     record Granted(OperatorIdentity holder, Duration valid, ClusterAuthority authority, long index) {}
 
     @Override
-    public Decided<Granted> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<Granted> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
         RequestChecks.require(OperatorIdentity.isName(request.getName()),
                 "name " + SpecValidation.quoted(request.getName()) + ": must have " + OperatorIdentity.NAMES);
@@ -64,10 +64,10 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         Optional<ClientCertificate> same =
                 good.stream().filter(known -> known.getKeyDigest().equals(keyDigest)).findFirst();
         if (same.isPresent()) {
-            return Decided.unchanged(new Granted(holder, repeated(same.get()), authority, pending.index()));
+            return DecisionResult.unchanged(new Granted(holder, repeated(same.get()), authority, pending.index()));
         }
         if (good.size() >= MOST_AT_A_TIME) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "there are " + MOST_AT_A_TIME
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "there are " + MOST_AT_A_TIME
                     + " client certificates already: wait until one expires, and give out fewer");
         }
         ClientCertificate.Builder noted = dated(ClientCertificate.newBuilder(), valid, now, nowMillis)
@@ -85,7 +85,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
                         .addAllClientCertificates(good)
                         .addClientCertificates(noted))
                 .build());
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 new Granted(holder, valid, authority, NextState.index(pending, mutations)));
     }
 
@@ -97,7 +97,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
     }
 
     /** The rest of the time that was granted before. */
-    private Duration repeated(ClientCertificate known) throws Refusal {
+    private Duration repeated(ClientCertificate known) throws RejectedException {
         RequestChecks.require(!known.getRevoked() && known.getName().equals(request.getName())
                 && known.getRole() == request.getRole() && known.hasRenewableFor() == request.getRenewable(),
                 "public key: there is a certificate for it already: make a new key");
@@ -106,16 +106,16 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         return rest;
     }
 
-    static OperatorRole role(dev.mure.v1.OperatorRole role) throws Refusal {
+    static OperatorRole role(dev.mure.v1.OperatorRole role) throws RejectedException {
         return switch (role) {
             case OPERATOR_ROLE_ADMIN -> OperatorRole.ADMIN;
             case OPERATOR_ROLE_READ_ONLY -> OperatorRole.READ_ONLY;
             case OPERATOR_ROLE_UNSPECIFIED, UNRECOGNIZED ->
-                    throw new Refusal(Refusal.Kind.INVALID, "role: must be ADMIN or READ_ONLY");
+                    throw new RejectedException(RejectedException.Kind.INVALID, "role: must be ADMIN or READ_ONLY");
         };
     }
 
-    private Duration valid() throws Refusal {
+    private Duration valid() throws RejectedException {
         if (!request.hasValid()) {
             return DEFAULT;
         }

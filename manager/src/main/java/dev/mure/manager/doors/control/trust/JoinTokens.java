@@ -1,7 +1,7 @@
 package dev.mure.manager.doors.control.trust;
 
 import dev.mure.manager.doors.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.JoinToken;
 import dev.mure.v1.CertificateRole;
@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
  */
 public record JoinTokens(String selfId, RandomGenerator random) {
 
-    GetJoinTokenResponse token(ClusterState state, CertificateRole role) throws Refusal {
+    GetJoinTokenResponse token(ClusterState state, CertificateRole role) throws RejectedException {
         return GetJoinTokenResponse.newBuilder()
                 .setToken(ClusterAuthority.of(state).token(ClusterAuthority.role(role)).text())
                 .addAllManagerAddresses(addresses(state))

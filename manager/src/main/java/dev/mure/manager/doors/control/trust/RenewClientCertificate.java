@@ -6,9 +6,9 @@ import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.OperatorIdentity;
 import dev.mure.v1.ClientCertificate;
@@ -30,13 +30,13 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
             Decision<IssueClientCertificate.Granted> {
 
     @Override
-    public Decided<IssueClientCertificate.Granted> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<IssueClientCertificate.Granted> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
         List<ClientCertificate> all = authority.cluster().getClientCertificatesList();
         ClientCertificate known = all.stream()
                 .filter(one -> one.getKeyDigest().equals(keyDigest) && mayAskFor(one))
                 .findFirst()
-                .orElseThrow(() -> refusal(Refusal.Kind.NOT_FOUND, "is not known to this cluster, or is another's"));
+                .orElseThrow(() -> refusal(RejectedException.Kind.NOT_FOUND, "is not known to this cluster, or is another's"));
         Duration rest = Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(known.getNotAfter())));
         require(!known.getRevoked(), "was revoked");
         require(!known.getOutgoing(), "ends with the root that is being replaced");
@@ -47,13 +47,13 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
         Duration valid = Duration.ofMillis(Durations.toMillis(known.getRenewableFor()));
         // So a repeated request is harmless, and those who may only look can't fill the log.
         if (rest.compareTo(valid.minus(valid.dividedBy(3))) > 0) {
-            return Decided.unchanged(new IssueClientCertificate.Granted(holder, rest, authority, pending.index()));
+            return DecisionResult.unchanged(new IssueClientCertificate.Granted(holder, rest, authority, pending.index()));
         }
         List<Mutation> mutations = List.of(Mutation.newBuilder()
                 .setPutCluster(authority.cluster().toBuilder().setClientCertificates(all.indexOf(known),
                         IssueClientCertificate.dated(known.toBuilder(), valid, now, nowMillis)))
                 .build());
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 new IssueClientCertificate.Granted(holder, valid, authority, NextState.index(pending, mutations)));
     }
 
@@ -62,14 +62,14 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
                 && known.getRole() == OperatorRole.OPERATOR_ROLE_READ_ONLY);
     }
 
-    private void require(boolean condition, String otherwise) throws Refusal {
+    private void require(boolean condition, String otherwise) throws RejectedException {
         if (!condition) {
-            throw refusal(Refusal.Kind.FAILED_PRECONDITION, otherwise);
+            throw refusal(RejectedException.Kind.FAILED_PRECONDITION, otherwise);
         }
     }
 
-    private Refusal refusal(Refusal.Kind kind, String why) {
-        return new Refusal(kind, "client certificate " + ClientCertificates.id(keyDigest) + " " + why
+    private RejectedException refusal(RejectedException.Kind kind, String why) {
+        return new RejectedException(kind, "client certificate " + ClientCertificates.id(keyDigest) + " " + why
                 + ": have another made with 'mure swarm client-certificate --renewable NAME'");
     }
 }

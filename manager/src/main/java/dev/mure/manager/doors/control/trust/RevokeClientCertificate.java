@@ -3,9 +3,9 @@ package dev.mure.manager.doors.control.trust;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ClientCertificate;
@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 record RevokeClientCertificate(String id) implements Decision<RevokeClientCertificateResponse> {
 
     @Override
-    public Decided<RevokeClientCertificateResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<RevokeClientCertificateResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         Cluster cluster = ClusterAuthority.of(pending).cluster();
         int position = position(cluster.getClientCertificatesList());
         ClientCertificate known = cluster.getClientCertificates(position);
@@ -34,20 +34,20 @@ record RevokeClientCertificate(String id) implements Decision<RevokeClientCertif
                         .setPutCluster(cluster.toBuilder()
                                 .setClientCertificates(position, known.toBuilder().setRevoked(true)))
                         .build());
-        return new Decided<>(mutations, Optional.empty(), RevokeClientCertificateResponse.newBuilder()
+        return new DecisionResult<>(mutations, Optional.empty(), RevokeClientCertificateResponse.newBuilder()
                 .setName(known.getName())
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }
 
-    private int position(List<ClientCertificate> known) throws Refusal {
+    private int position(List<ClientCertificate> known) throws RejectedException {
         RequestChecks.require(!id.isEmpty(), "id: is empty");
         List<Integer> fitting = IntStream.range(0, known.size())
                 .filter(at -> ClientCertificates.id(known.get(at).getKeyDigest()).startsWith(id))
                 .boxed()
                 .toList();
         if (fitting.isEmpty()) {
-            throw new Refusal(Refusal.Kind.NOT_FOUND, "client certificate " + SpecValidation.quoted(id)
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "client certificate " + SpecValidation.quoted(id)
                     + " not found: 'mure swarm client-certificate --list' shows those that may be good");
         }
         RequestChecks.require(fitting.size() == 1, "client certificate " + SpecValidation.quoted(id)

@@ -1,9 +1,9 @@
 package dev.mure.manager.doors.control.trust;
 
 import dev.mure.manager.doors.api.NextState;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.vault.DataKey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
@@ -16,11 +16,11 @@ import java.util.Optional;
 record RotateDataKey(DataKey dataKey) implements Decision<RotateDataKeyResponse> {
 
     @Override
-    public Decided<RotateDataKeyResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<RotateDataKeyResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         Cluster cluster = EncryptionKeys.cluster(pending);
         List<Mutation> mutations =
                 EncryptionKeys.exchange(cluster, EncryptionKeys.unlockKeyOf(pending), dataKey);
-        return new Decided<>(mutations, Optional.empty(), RotateDataKeyResponse.newBuilder()
+        return new DecisionResult<>(mutations, Optional.empty(), RotateDataKeyResponse.newBuilder()
                 .setDataKeyId(EncryptionKeys.nextId(cluster, dataKey))
                 .setIndex(NextState.index(pending, mutations))
                 .build());

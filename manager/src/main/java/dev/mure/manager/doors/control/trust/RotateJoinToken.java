@@ -2,9 +2,9 @@ package dev.mure.manager.doors.control.trust;
 
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.NodeRole;
 import dev.mure.v1.CertificateRole;
@@ -18,7 +18,7 @@ import java.util.Optional;
 public record RotateJoinToken(CertificateRole wanted, String newSecret) implements Decision<RotateJoinTokenResponse> {
 
     @Override
-    public Decided<RotateJoinTokenResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<RotateJoinTokenResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         NodeRole role = ClusterAuthority.role(wanted);
         Cluster.Builder cluster = ClusterAuthority.of(pending).cluster().toBuilder();
         switch (role) {
@@ -26,7 +26,7 @@ public record RotateJoinToken(CertificateRole wanted, String newSecret) implemen
             case MANAGER -> cluster.getTrustBuilder().setManagerSecret(newSecret);
         }
         List<Mutation> mutations = List.of(Mutation.newBuilder().setPutCluster(cluster).build());
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 RotateJoinTokenResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 }

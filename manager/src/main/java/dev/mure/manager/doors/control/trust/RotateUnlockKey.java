@@ -1,9 +1,9 @@
 package dev.mure.manager.doors.control.trust;
 
 import dev.mure.manager.doors.api.NextState;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.vault.DataKey;
 import dev.mure.manager.replication.vault.UnlockKey;
 import dev.mure.manager.state.store.ClusterState;
@@ -17,14 +17,14 @@ import java.util.Optional;
 record RotateUnlockKey(UnlockKey unlockKey, DataKey dataKey) implements Decision<RotateUnlockKeyResponse> {
 
     @Override
-    public Decided<RotateUnlockKeyResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<RotateUnlockKeyResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         Cluster cluster = EncryptionKeys.cluster(pending);
         if (cluster.getEncryption().getUnlockKey().isEmpty()) {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION,
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                     "no unlock key is set: 'mure swarm update --autolock=true' sets one");
         }
         List<Mutation> mutations = EncryptionKeys.exchange(cluster, Optional.of(unlockKey), dataKey);
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 RotateUnlockKeyResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 }

@@ -1,9 +1,9 @@
 package dev.mure.manager.doors.control.trust;
 
 import dev.mure.manager.doors.api.NextState;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.vault.DataKey;
 import dev.mure.manager.replication.vault.UnlockKey;
 import dev.mure.manager.state.store.ClusterState;
@@ -23,11 +23,11 @@ import java.util.Optional;
 record SetAutolock(boolean enabled, UnlockKey unlockKey, DataKey dataKey) implements Decision<SetAutolockResponse> {
 
     @Override
-    public Decided<SetAutolockResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<SetAutolockResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         Cluster cluster = EncryptionKeys.cluster(pending);
         boolean on = !cluster.getEncryption().getUnlockKey().isEmpty();
         List<Mutation> mutations = on == enabled ? List.of() : change(cluster);
-        return new Decided<>(mutations, Optional.empty(), SetAutolockResponse.newBuilder()
+        return new DecisionResult<>(mutations, Optional.empty(), SetAutolockResponse.newBuilder()
                 .setChanged(!mutations.isEmpty())
                 .setIndex(NextState.index(pending, mutations))
                 .build());

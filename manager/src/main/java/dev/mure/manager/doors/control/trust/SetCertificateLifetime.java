@@ -5,9 +5,9 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.v1.Cluster;
@@ -24,7 +24,7 @@ record SetCertificateLifetime(Duration lifetime) implements Decision<SetCertific
     private static final Duration LONGEST = Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis());
 
     @Override
-    public Decided<SetCertificateLifetimeResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<SetCertificateLifetimeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.require(Durations.isValid(lifetime) && Durations.compare(lifetime, SHORTEST) >= 0
                 && Durations.compare(lifetime, LONGEST) <= 0,
                 "certificate lifetime: must be from "
@@ -35,7 +35,7 @@ record SetCertificateLifetime(Duration lifetime) implements Decision<SetCertific
                 : List.of(Mutation.newBuilder()
                         .setPutCluster(cluster.toBuilder().setCertificateLifetime(lifetime))
                         .build());
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 SetCertificateLifetimeResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 }

@@ -5,7 +5,7 @@ import dev.mure.manager.doors.control.ControlMethods;
 import dev.mure.manager.doors.enrolment.RootCertificates;
 import dev.mure.manager.doors.enrolment.RootViews;
 import dev.mure.manager.replication.leader.Decisions;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetCallerResponse;
 import dev.mure.v1.GetRootResponse;
@@ -60,7 +60,7 @@ public final class TrustCalls implements ControlMethods.Subject {
         methods.write(ControlGrpc.getRotateDataKeyMethod(), request -> keys.rotateDataKey());
         // Who can be asked for anything else is not locked.
         methods.answer(ControlGrpc.getUnlockManagerMethod(), request -> {
-            throw new Refusal(Refusal.Kind.FAILED_PRECONDITION, "swarm is not locked");
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "swarm is not locked");
         });
         methods.answer(ControlGrpc.getIssueClientCertificateMethod(),
                 request -> certificates.issue(request, decisions));

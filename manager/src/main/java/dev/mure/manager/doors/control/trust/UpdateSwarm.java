@@ -3,9 +3,9 @@ package dev.mure.manager.doors.control.trust;
 import dev.mure.manager.doors.api.NextState;
 import dev.mure.manager.doors.api.RequestChecks;
 import dev.mure.manager.doors.control.swarm.SetTaskHistoryLimit;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
@@ -26,10 +26,10 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
     private static final int SENT_SETTINGS_BYTES = 16 << 10;
 
     @Override
-    public Decided<UpdateSwarmResponse> decide(ClusterState pending, long nowMillis) throws Refusal {
+    public DecisionResult<UpdateSwarmResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         long version = EncryptionKeys.cluster(pending).getMeta().getVersion();
         if (update.hasVersion() && update.getVersion() != version) {
-            throw new Refusal(Refusal.Kind.CONFLICT, "update out of sequence");
+            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence");
         }
         List<Mutation> mutations = new ArrayList<>();
         ClusterState state = pending;
@@ -38,7 +38,7 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
             mutations.addAll(more);
             state = NextState.of(state, more, nowMillis);
         }
-        return new Decided<>(mutations, Optional.empty(),
+        return new DecisionResult<>(mutations, Optional.empty(),
                 UpdateSwarmResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 
@@ -73,10 +73,10 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
     }
 
     /** Writes the cluster even if the settings are the same, because a swarm's version rises with every update. */
-    private Decided<Boolean> storeSentSettings(ClusterState state) throws Refusal {
+    private DecisionResult<Boolean> storeSentSettings(ClusterState state) throws RejectedException {
         RequestChecks.require(update.getSentSettingsBytes().size() <= SENT_SETTINGS_BYTES,
                 "the swarm's labels and settings are larger than 16 KiB: use fewer or shorter labels");
         Cluster.Builder cluster = EncryptionKeys.cluster(state).toBuilder().setSentSettings(update.getSentSettings());
-        return new Decided<>(List.of(Mutation.newBuilder().setPutCluster(cluster).build()), Optional.empty(), true);
+        return new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(cluster).build()), Optional.empty(), true);
     }
 }

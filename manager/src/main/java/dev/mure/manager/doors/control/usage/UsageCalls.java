@@ -3,8 +3,8 @@ package dev.mure.manager.doors.control.usage;
 import dev.mure.manager.doors.api.AppliedState;
 import dev.mure.manager.doors.api.Statuses;
 import dev.mure.manager.doors.control.ControlMethods;
-import dev.mure.manager.doors.control.Lookup;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.doors.control.ObjectLookup;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetUsageRequest;
@@ -19,9 +19,9 @@ public final class UsageCalls implements ControlMethods.Subject {
     private static final int MOST_TASKS = 10_000;
 
     private final AppliedState state;
-    private final UsageSurvey survey;
+    private final UsageQuery survey;
 
-    public UsageCalls(AppliedState state, UsageSurvey survey) {
+    public UsageCalls(AppliedState state, UsageQuery survey) {
         this.state = state;
         this.survey = survey;
     }
@@ -37,7 +37,7 @@ public final class UsageCalls implements ControlMethods.Subject {
         });
     }
 
-    private GetUsageResponse usage(GetUsageRequest request) throws Refusal, InterruptedException {
+    private GetUsageResponse usage(GetUsageRequest request) throws RejectedException, InterruptedException {
         if (request.getService().isEmpty() && request.getNode().isEmpty()) {
             return survey.ofAll().sums();
         }
@@ -46,15 +46,15 @@ public final class UsageCalls implements ControlMethods.Subject {
         return report.sums().toBuilder().addAllTasks(report.tasks().limit(MOST_TASKS).toList()).build();
     }
 
-    private static List<Task> tasks(GetUsageRequest request, ClusterState now) throws Refusal {
+    private static List<Task> tasks(GetUsageRequest request, ClusterState now) throws RejectedException {
         if (request.getNode().isEmpty()) {
-            return now.tasksOfService(Lookup.service(now, request.getService()).getId());
+            return now.tasksOfService(ObjectLookup.service(now, request.getService()).getId());
         }
-        List<Task> there = now.tasksOnNode(Lookup.node(now, request.getNode()).getId());
+        List<Task> there = now.tasksOnNode(ObjectLookup.node(now, request.getNode()).getId());
         if (request.getService().isEmpty()) {
             return there;
         }
-        String serviceId = Lookup.service(now, request.getService()).getId();
+        String serviceId = ObjectLookup.service(now, request.getService()).getId();
         return there.stream().filter(task -> task.getServiceId().equals(serviceId)).toList();
     }
 }

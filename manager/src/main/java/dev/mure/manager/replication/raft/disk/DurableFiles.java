@@ -26,9 +26,9 @@ public final class DurableFiles {
     /** Gives a file that was forced to disk its name. */
     static void publish(Path temporary, Path file) throws IOException {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        Path folder = file.getParent();
-        if (folder != null) {
-            force(folder);
+        Path directory = file.getParent();
+        if (directory != null) {
+            force(directory);
         }
     }
 
@@ -41,34 +41,34 @@ public final class DurableFiles {
     }
 
     /** Forces everything below a folder to disk. */
-    public static void forceTree(Path folder) throws IOException {
-        for (Path path : tree(folder)) {
+    public static void forceTree(Path directory) throws IOException {
+        for (Path path : tree(directory)) {
             force(path);
         }
     }
 
-    public static void deleteTree(Path folder) throws IOException {
-        for (Path path : tree(folder)) {
+    public static void deleteTree(Path directory) throws IOException {
+        for (Path path : tree(directory)) {
             Files.delete(path);
         }
     }
 
     /** The folder and what is below it, the deepest first; nothing if it is not there. */
-    private static List<Path> tree(Path folder) throws IOException {
-        if (!Files.exists(folder)) {
+    private static List<Path> tree(Path directory) throws IOException {
+        if (!Files.exists(directory)) {
             return List.of();
         }
-        try (Stream<Path> paths = Files.walk(folder)) {
+        try (Stream<Path> paths = Files.walk(directory)) {
             return paths.sorted(Comparator.reverseOrder()).toList();
         }
     }
 
     /** The entries of a folder by name; none if it is not there. */
-    public static List<Path> list(Path folder) throws IOException {
-        if (!Files.isDirectory(folder)) {
+    public static List<Path> list(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (Stream<Path> paths = Files.list(folder)) {
+        try (Stream<Path> paths = Files.list(directory)) {
             return paths.sorted().toList();
         }
     }

@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft.disk;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.mure.manager.replication.vault.AlteredException;
+import dev.mure.manager.replication.vault.IntegrityException;
 import dev.mure.manager.replication.vault.KeyMissingException;
 import dev.mure.manager.replication.vault.LogCipher;
 import dev.mure.manager.state.store.Applier;
@@ -30,9 +30,9 @@ public record EntryCodec(LogCipher cipher) {
      * @throws InvalidProtocolBufferException if these are no bytes of ours; the same on every member
      * @throws UnsupportedEntryException if a newer build wrote them
      * @throws KeyMissingException if they are encrypted with a key that this member does not have
-     * @throws AlteredException if they are not what was encrypted; other members may have what was
+     * @throws IntegrityException if they are not what was encrypted; other members may have what was
      */
-    public Batch decode(ByteString bytes) throws InvalidProtocolBufferException, KeyMissingException, AlteredException {
+    public Batch decode(ByteString bytes) throws InvalidProtocolBufferException, KeyMissingException, IntegrityException {
         Envelope envelope = Envelope.parseFrom(bytes.asReadOnlyByteBuffer());
         requireKnown(envelope, ENTRY);
         return Batch.parseFrom(cipher.open(envelope, ENTRY));

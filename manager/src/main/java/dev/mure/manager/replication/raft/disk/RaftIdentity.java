@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft.disk;
 
-import dev.mure.node.DataFolder;
+import dev.mure.node.DataDirectory;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
  */
 public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
 
-    private static final String FILE = DataFolder.MANAGER_IDENTITY;
+    private static final String FILE = DataDirectory.MANAGER_IDENTITY;
     /** Written before the log is made, deleted after the identity is written. */
     private static final String FORMING = "raft-identity.forming";
 
@@ -97,7 +97,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     public static void begin(RaftSettings settings) throws IOException {
         Files.createDirectories(settings.dataDir());
         DurableFiles.write(settings.dataDir().resolve(FORMING), new byte[0]);
-        for (Path former : List.of(AppliedMark.in(settings), VotersFile.in(settings))) {
+        for (Path former : List.of(AppliedIndexFile.in(settings), VotersFile.in(settings))) {
             Files.deleteIfExists(former);
         }
         Files.createDirectories(settings.raftDir());

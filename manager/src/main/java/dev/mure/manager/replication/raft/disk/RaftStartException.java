@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft.disk;
 
-import dev.mure.manager.replication.raft.DeathReason;
+import dev.mure.manager.replication.raft.FatalReason;
 
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +24,7 @@ public final class RaftStartException extends Exception {
         this.exitCode = exitCode;
     }
 
-    /** Exit code of the process: 1, or that of a {@link DeathReason} if it was one. */
+    /** Exit code of the process: 1, or that of a {@link FatalReason} if it was one. */
     public int exitCode() {
         return exitCode;
     }

@@ -3,7 +3,7 @@ package dev.mure.manager.replication.raft.disk;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.mure.manager.replication.vault.AlteredException;
+import dev.mure.manager.replication.vault.IntegrityException;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyMissingException;
 import dev.mure.manager.replication.vault.KeyRing;
@@ -125,7 +125,7 @@ public final class SnapshotFile {
             keys.add(SnapshotCipher.handedOn(header, keys.ring()));
             return ClusterState.restore(header,
                     new Records(coded, header, cipher(header, first, keys.ring())));
-        } catch (InvalidProtocolBufferException | AlteredException e) {
+        } catch (InvalidProtocolBufferException | IntegrityException e) {
             throw new SnapshotDamagedException(file + " is damaged: " + e.getMessage());
         } catch (UnreadableRecord e) {
             throw new SnapshotDamagedException(file + " is damaged: " + e.getMessage());
@@ -188,7 +188,7 @@ public final class SnapshotFile {
                 Envelope envelope = Envelope.parseFrom(in.readByteArray());
                 EntryCodec.requireKnown(envelope, "a record of the snapshot");
                 if (envelope.getKeyId() != header.getKeyId()) {
-                    throw new AlteredException("a record of the snapshot has another key than its header says");
+                    throw new IntegrityException("a record of the snapshot has another key than its header says");
                 }
                 return SnapshotRecord.parseFrom(cipher.isPresent()
                         ? cipher.get().open(envelope.getPayload())

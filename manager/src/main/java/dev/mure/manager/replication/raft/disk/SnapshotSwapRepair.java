@@ -20,17 +20,17 @@ final class SnapshotSwapRepair {
     private SnapshotSwapRepair() {}
 
     static void repair(Path groupDir) throws IOException {
-        Path folder = groupDir.resolve("sm");
+        Path directory = groupDir.resolve("sm");
         List<Path> replaced = DurableFiles.list(groupDir).stream()
                 .filter(path -> String.valueOf(path.getFileName()).startsWith("sm.tmp"))
                 .toList();
-        if (!Files.exists(folder)) {
+        if (!Files.exists(directory)) {
             if (replaced.isEmpty()) {
-                Files.createDirectories(folder);
+                Files.createDirectories(directory);
             } else {
                 Path newest = replaced.getLast();
                 log.warn("A snapshot was being installed when this manager stopped; going back to {}", newest);
-                Files.move(newest, folder, StandardCopyOption.ATOMIC_MOVE);
+                Files.move(newest, directory, StandardCopyOption.ATOMIC_MOVE);
             }
             DurableFiles.force(groupDir);
         }

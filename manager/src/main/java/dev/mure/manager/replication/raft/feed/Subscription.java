@@ -23,7 +23,7 @@ public final class Subscription implements AutoCloseable {
     private final String name;
     private final Predicate<StateDelta> concern;
     private final Consumer<Subscription> onClose;
-    private final AtomicReference<@Nullable Change> pending = new AtomicReference<>();
+    private final AtomicReference<@Nullable StateChange> pending = new AtomicReference<>();
     private volatile @Nullable Thread taker;
     private volatile boolean closed;
 
@@ -39,9 +39,9 @@ public final class Subscription implements AutoCloseable {
      *
      * @return empty if the subscription was closed
      */
-    public Optional<Change> take() throws InterruptedException {
+    public Optional<StateChange> take() throws InterruptedException {
         taker = Thread.currentThread();
-        Optional<Change> change = poll();
+        Optional<StateChange> change = poll();
         while (change.isEmpty() && !closed) {
             LockSupport.park(this);
             change = poll();
@@ -54,10 +54,10 @@ public final class Subscription implements AutoCloseable {
      *
      * @return empty if there was none in that time, or if the subscription was closed
      */
-    public Optional<Change> take(Duration timeout) throws InterruptedException {
+    public Optional<StateChange> take(Duration timeout) throws InterruptedException {
         Deadline deadline = Deadline.in(timeout);
         taker = Thread.currentThread();
-        Optional<Change> change = poll();
+        Optional<StateChange> change = poll();
         while (change.isEmpty() && !closed && !deadline.isOver()) {
             LockSupport.parkNanos(this, deadline.left().toNanos());
             change = poll();
@@ -65,8 +65,8 @@ public final class Subscription implements AutoCloseable {
         return change;
     }
 
-    private Optional<Change> poll() throws InterruptedException {
-        Optional<Change> change = Optional.ofNullable(pending.getAndSet(null));
+    private Optional<StateChange> poll() throws InterruptedException {
+        Optional<StateChange> change = Optional.ofNullable(pending.getAndSet(null));
         if (change.isEmpty() && Thread.interrupted()) {
             throw new InterruptedException();
         }
@@ -86,7 +86,7 @@ public final class Subscription implements AutoCloseable {
         if (!concern.test(delta)) {
             return;
         }
-        Change waiting = pending.get();
+        StateChange waiting = pending.get();
         while (!pending.compareAndSet(waiting, merge(waiting, state, delta))) {
             waiting = pending.get();
         }
@@ -95,12 +95,12 @@ public final class Subscription implements AutoCloseable {
         }
     }
 
-    private static Change merge(@Nullable Change waiting, ClusterState state, StateDelta delta) {
+    private static StateChange merge(@Nullable StateChange waiting, ClusterState state, StateDelta delta) {
         if (waiting == null) {
-            return new Change(state, delta);
+            return new StateChange(state, delta);
         }
         StateDelta merged = size(waiting.delta()) > MAX_IDS ? StateDelta.RESTORED : waiting.delta().merge(delta);
-        return new Change(state, merged);
+        return new StateChange(state, merged);
     }
 
     private static int size(StateDelta delta) {

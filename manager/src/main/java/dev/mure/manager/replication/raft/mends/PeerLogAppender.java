@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Ratis' sender of log and snapshots to one follower, with what it does otherwise. */
 final class PeerLogAppender extends GrpcLogAppender {
 
-    private final KeptSignal signal = new KeptSignal(this);
+    private final LatchedSignal signal = new LatchedSignal(this);
     /** Log index up to which the follower has taken note, or will, that the log is committed. */
     private volatile long told = RaftLog.INVALID_LOG_INDEX;
     /** When the follower first heard from this sender, in the JVM's own time; empty before. */

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.doors.control.service.CreateService;
-import dev.mure.manager.doors.control.service.GivenLogin;
+import dev.mure.manager.doors.control.service.RequestLogin;
 import dev.mure.manager.doors.control.service.ImportService;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Arrival;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.EndpointSpec;
@@ -54,16 +54,16 @@ class ArrivalTest {
         return Arrival.newBuilder().setSwarmServiceId("s1").addAllNodeIds(List.of(nodes)).build();
     }
 
-    private void create(ServiceSpec.Builder spec, String... nodes) throws Refusal {
+    private void create(ServiceSpec.Builder spec, String... nodes) throws RejectedException {
         decide(new ImportService(
-                new CreateService(ID, spec.build(), new GivenLogin(Optional.empty()), LookedUpImage.NONE), on(nodes)));
+                new CreateService(ID, spec.build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE), on(nodes)));
     }
 
-    private void advance(Arrival.Phase phase) throws Refusal {
+    private void advance(Arrival.Phase phase) throws RejectedException {
         decide(new AdvanceImport(List.of(ID), phase));
     }
 
-    private void decide(Decision<?> decision) throws Refusal {
+    private void decide(Decision<?> decision) throws RejectedException {
         cluster.commit(decision.decide(cluster.state(), cluster.now()).mutations().stream().map(Mutation::toBuilder)
                 .toArray(Mutation.Builder[]::new));
     }
@@ -79,7 +79,7 @@ class ArrivalTest {
     }
 
     @Test
-    void slotsArePreparedWhereTheSwarmHasThemAndStartOnlyWhenTold() throws Refusal {
+    void slotsArePreparedWhereTheSwarmHasThemAndStartOnlyWhenTold() throws RejectedException {
         create(db("db:1", 3), "n3", "n3", "n2");
         assertThat(view().getProgress()).isEqualTo(Progress.UNDER_WAY);
         cluster.settleFor(60_000).leaderChange().settle();
@@ -99,14 +99,14 @@ class ArrivalTest {
     }
 
     @Test
-    void aGlobalServiceIsHeldToo() throws Refusal {
+    void aGlobalServiceIsHeldToo() throws RejectedException {
         create(db("db:1", 0).setGlobal(GlobalMode.getDefaultInstance()), "n1", "n2", "n3");
         cluster.settleFor(60_000);
         assertThat(nodes(TaskState.TASK_STATE_READY)).hasSize(3);
     }
 
     @Test
-    void portsAreOpenedWhenTheSwarmHasGivenThemUp() throws Refusal {
+    void portsAreOpenedWhenTheSwarmHasGivenThemUp() throws RejectedException {
         create(db("db:1", 1).setEndpoint(
                 EndpointSpec.newBuilder().addPorts(IngressPort.newBuilder().setTargetPort(80).setPublishedPort(8080))),
                 "n1");
@@ -116,7 +116,7 @@ class ArrivalTest {
     }
 
     @Test
-    void aSlotWaitsForItsDataThoughItNeverRanHere() throws Refusal {
+    void aSlotWaitsForItsDataThoughItNeverRanHere() throws RejectedException {
         ServiceSpec.Builder spec = db("db:1", 1);
         spec.getTaskBuilder().getContainerBuilder()
                 .addMounts(Mount.newBuilder().setSource("data-{{.Task.Slot}}").setTarget("/data"));
@@ -131,7 +131,7 @@ class ArrivalTest {
     }
 
     @Test
-    void whatCannotBePreparedFailsWhileTheSwarmStillServes() throws Refusal {
+    void whatCannotBePreparedFailsWhileTheSwarmStillServes() throws RejectedException {
         create(db("bad:1", 1), "n1");
         cluster.settle();
         assertThat(view().getProgress()).isEqualTo(Progress.FAILED);
@@ -139,7 +139,7 @@ class ArrivalTest {
     }
 
     @Test
-    void aCrashLoopFailsButNotAFirstCrash() throws Refusal {
+    void aCrashLoopFailsButNotAFirstCrash() throws RejectedException {
         create(db("crash:1", 1), "n1");
         advance(Arrival.Phase.STARTED);
         cluster.settleFor(10_000);
@@ -149,22 +149,22 @@ class ArrivalTest {
     }
 
     @Test
-    void nothingGetsPastTheHold() throws Refusal {
+    void nothingGetsPastTheHold() throws RejectedException {
         create(db("db:1", 1), "n1");
         UpdateServiceRequest update = UpdateServiceRequest.newBuilder().setService(ID).setSpec(db("db:2", 1))
                 .setSpecVersion(cluster.state().service(ID).orElseThrow().getSpecVersion()).build();
-        assertThatThrownBy(() -> decide(new UpdateService(update, LookedUpImage.NONE)))
+        assertThatThrownBy(() -> decide(new UpdateService(update, ResolvedImage.NONE)))
                 .hasMessageContaining("on its way from Docker Swarm");
         assertThatThrownBy(() -> advance(Arrival.Phase.DONE)).hasMessageContaining("is held");
     }
 
     @Test
-    void aTrialSeesTheLabelsToComeAndNamesEveryRefusal() throws Refusal {
+    void aTrialSeesTheLabelsToComeAndNamesEveryRefusal() throws RejectedException {
         create(db("db:1", 1), "n1");
         ServiceSpec.Builder east = db("db:1", 1);
         east.getTaskBuilder().getPlacementBuilder().addConstraints("node.labels.zone==east");
         AtomicInteger ids = new AtomicInteger();
-        PlanImportResponse tried = new ImportTrial(cluster.state(), cluster.now(), () -> "id" + ids.incrementAndGet())
+        PlanImportResponse tried = new ImportDryRun(cluster.state(), cluster.now(), () -> "id" + ids.incrementAndGet())
                 .of(PlanImportRequest.newBuilder()
                         .addNodes(UpdateNodeRequest.newBuilder().setNode("n1")
                                 .addAddLabels(Label.newBuilder().setKey("zone").setValue("east")))

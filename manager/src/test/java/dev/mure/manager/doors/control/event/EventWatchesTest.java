@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Timestamp;
-import dev.mure.manager.doors.api.FakeManager;
+import dev.mure.manager.doors.api.InMemoryManager;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.v1.ControlGrpc;
@@ -37,13 +37,13 @@ class EventWatchesTest {
     /** Of the first transactions of a {@link FakeState}. */
     private static final long BEGIN = 1_700_000_000L;
 
-    private FakeManager manager;
+    private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
     void open() throws IOException {
-        manager = new FakeManager("m1", new FakeState(), Duration.ofMillis(200));
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(200));
         manager.initialise();
         channel = manager.connect();
         control = ControlGrpc.newBlockingStub(channel);

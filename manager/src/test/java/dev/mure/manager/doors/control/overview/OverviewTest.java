@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.explain.ManagersSeen;
+import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.v1.Action;
 import dev.mure.v1.Cell;
 import dev.mure.v1.Cells;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class OverviewTest {
 
     private static Overview at(Overview known, Scenario cluster) {
-        return known.at(cluster.state(), cluster.now(), new Overview.Managers("m1", "m1", ManagersSeen.ALL));
+        return known.at(cluster.state(), cluster.now(), new Overview.Managers("m1", "m1", ManagerObservations.ALL));
     }
 
     private static Overview of(Scenario cluster) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.EnrolNode;
 import dev.mure.v1.IngressPort;
@@ -39,7 +39,7 @@ class IngressPortsTest {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
     }
 
-    private <R> R decide(Decision<R> decision) throws Refusal {
+    private <R> R decide(Decision<R> decision) throws RejectedException {
         var decided = decision.decide(state.current(), state.current().clockMillis());
         state.apply(decided.mutations().toArray(Mutation[]::new));
         return decided.answer();
@@ -66,16 +66,16 @@ class IngressPortsTest {
         return spec.build();
     }
 
-    private void create(String name, String... ports) throws Refusal {
-        decide(new CreateService("id-of-" + name, spec(name, ports), new GivenLogin(Optional.empty()),
-                LookedUpImage.NONE));
+    private void create(String name, String... ports) throws RejectedException {
+        decide(new CreateService("id-of-" + name, spec(name, ports), new RequestLogin(Optional.empty()),
+                ResolvedImage.NONE));
     }
 
-    private UpdateServiceResponse update(String name, String... ports) throws Refusal {
+    private UpdateServiceResponse update(String name, String... ports) throws RejectedException {
         Service service = state.current().serviceByName(name).orElseThrow();
         return decide(new UpdateService(UpdateServiceRequest.newBuilder().setService(name)
                 .setSpecVersion(service.getSpecVersion()).setSpec(spec(name, ports)).build(),
-                LookedUpImage.NONE));
+                ResolvedImage.NONE));
     }
 
     private List<Integer> ports(String name) {
@@ -184,14 +184,14 @@ class IngressPortsTest {
         update("web", "8081:80h");
         create("other", "8080:80");
         Service web = state.current().serviceByName("web").orElseThrow();
-        assertThatExceptionOfType(Refusal.class)
-                .isThrownBy(() -> RevisionNeeds.require(state.current(), web,
+        assertThatExceptionOfType(RejectedException.class)
+                .isThrownBy(() -> RevisionRequirements.require(state.current(), web,
                         state.current().revision(web.getId(), 1).orElseThrow()))
                 .withMessage("revision 1 of service web can't run any more:"
                         + " port 8080 is already in use by service other as an ingress port");
     }
 
     private void refused(String port, String why) {
-        assertThatExceptionOfType(Refusal.class).isThrownBy(() -> create("other", port)).withMessage(why);
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> create("other", port)).withMessage(why);
     }
 }

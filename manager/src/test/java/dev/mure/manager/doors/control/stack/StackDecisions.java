@@ -38,7 +38,7 @@ public final class StackDecisions {
     public static List<Mutation> progress(ClusterState state, IdSource ids, long nowMillis) {
         return state.objects(KindCase.STACK)
                 .stream()
-                .map(stack -> new StackProgress(stack.getId(), ids).decide(state, nowMillis).mutations())
+                .map(stack -> new ReconcileStack(stack.getId(), ids).decide(state, nowMillis).mutations())
                 .filter(mutations -> !mutations.isEmpty())
                 .findFirst()
                 .orElseGet(List::of);

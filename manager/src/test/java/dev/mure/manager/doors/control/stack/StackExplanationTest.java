@@ -9,12 +9,12 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.SubjectLookup;
 import dev.mure.manager.doors.control.service.CreateService;
-import dev.mure.manager.doors.control.service.GivenLogin;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.RequestLogin;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.RemoveService;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagersSeen;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
@@ -94,13 +94,13 @@ class StackExplanationTest {
         assertThat(explain("blog")).isNotEmpty().allMatch(found -> found.getName().startsWith("blog_web."));
     }
 
-    private void create(ServiceSpec.Builder spec) throws Refusal {
+    private void create(ServiceSpec.Builder spec) throws RejectedException {
         shop.decide(
-                new CreateService(spec.getName(), spec.build(), new GivenLogin(Optional.empty()), LookedUpImage.NONE));
+                new CreateService(spec.getName(), spec.build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE));
     }
 
-    private List<Explanation> explain(String subject) throws Refusal {
+    private List<Explanation> explain(String subject) throws RejectedException {
         return SubjectLookup.find(shop.state(), subject)
-                .explain(new Explanations(shop.state(), shop.cluster.now(), ManagersSeen.ALL));
+                .explain(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.ALL));
     }
 }

@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.service.RemoveService;
 import dev.mure.manager.planning.explain.Explanations;
-import dev.mure.manager.planning.explain.ManagersSeen;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.Explanation;
@@ -41,7 +41,7 @@ class StackJobsTest {
     private final StackScenario shop = new StackScenario();
 
     @BeforeEach
-    void aMigratedShop() throws Refusal {
+    void aMigratedShop() throws RejectedException {
         release(1).service("mailer", "mailer:1").deploy();
         assertThat(shop.pass(10).finish("migrate").end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
     }
@@ -79,7 +79,7 @@ class StackJobsTest {
                 .contains("'mure service logs shop_migrate'");
         assertThat(runs()).isEqualTo(runs).allMatch(TaskStates::ended).extracting(Task::getId)
                 .contains(shop.view().getFailure().getTaskId());
-        assertThat(new Explanations(shop.state(), shop.cluster.now(), ManagersSeen.ALL).all())
+        assertThat(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.ALL).all())
                 .singleElement().returns("shop_migrate.1", Explanation::getName)
                 .returns("not-restarted", Explanation::getCause)
                 .matches(found -> found.getDetailsList().contains("whole log: mure service logs shop_migrate"));

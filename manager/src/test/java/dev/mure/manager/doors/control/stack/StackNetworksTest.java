@@ -8,7 +8,7 @@ import dev.mure.manager.doors.control.object.RemoveNetwork;
 import dev.mure.manager.doors.control.service.RemoveService;
 import dev.mure.manager.planning.network.MeshView;
 import dev.mure.manager.planning.network.NetworkLayouts;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Network;
@@ -47,13 +47,13 @@ class StackNetworksTest {
         return shop.state().objectNamed(KindCase.NETWORK, NETWORK).orElseThrow();
     }
 
-    private void deploy(int services, Network.Builder network) throws Refusal {
+    private void deploy(int services, Network.Builder network) throws RejectedException {
         assertThat(shop.deploy(false, stack(services, network)).getWarningsList()).isEmpty();
         assertThat(shop.end()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
     }
 
     @Test
-    void threeHundredServicesEachGetAVirtualIp() throws Refusal {
+    void threeHundredServicesEachGetAVirtualIp() throws RejectedException {
         StackSpec.Builder stack = stack(300, Network.newBuilder()).toBuilder();
         // Two nodes have addresses for fewer tasks.
         stack.getServicesBuilderList().subList(10, 300)
@@ -67,7 +67,7 @@ class StackNetworksTest {
     }
 
     @Test
-    void anAttachableNetworkCarries250TasksOnANode() throws Refusal {
+    void anAttachableNetworkCarries250TasksOnANode() throws RejectedException {
         StackSpec.Builder stack = stack(1, Network.newBuilder().setAttachable(true)).toBuilder();
         stack.getServicesBuilder(0).getSpecBuilder().getReplicatedBuilder().setReplicas(500);
 
@@ -79,7 +79,7 @@ class StackNetworksTest {
     }
 
     @Test
-    void withAnOlderAgentANetworkStoresNoLayoutAndSaysSo() throws Refusal {
+    void withAnOlderAgentANetworkStoresNoLayoutAndSaysSo() throws RejectedException {
         shop.cluster.agentOfLevel("n2", 9);
 
         assertThat(shop.deploy(false, stack(2, Network.newBuilder())).getWarningsList()).containsExactly(
@@ -91,7 +91,7 @@ class StackNetworksTest {
     }
 
     @Test
-    void anOlderAgentThatComesLaterGetsNeitherTheNetworkNorItsTasks() throws Refusal {
+    void anOlderAgentThatComesLaterGetsNeitherTheNetworkNorItsTasks() throws RejectedException {
         deploy(1, Network.newBuilder());
         shop.cluster.agentOfLevel("n2", 9);
 
@@ -102,7 +102,7 @@ class StackNetworksTest {
     }
 
     /** As Docker's client does it, while the tasks have not stopped yet. */
-    private String removeOneByOne() throws Refusal {
+    private String removeOneByOne() throws RejectedException {
         String id = network().getId();
         shop.decide(new RemoveService("shop_s1"));
         shop.decide(new RemoveNetwork(NETWORK));
@@ -112,7 +112,7 @@ class StackNetworksTest {
     }
 
     @Test
-    void aRemovedNetworkGoesWithItsLastTask() throws Refusal {
+    void aRemovedNetworkGoesWithItsLastTask() throws RejectedException {
         deploy(1, Network.newBuilder());
 
         String id = removeOneByOne();
@@ -122,7 +122,7 @@ class StackNetworksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "10.80.0.0/20"})
-    void anImmediateRedeployGetsTheSameNetworkBack(String subnet) throws Refusal {
+    void anImmediateRedeployGetsTheSameNetworkBack(String subnet) throws RejectedException {
         deploy(1, Network.newBuilder().setSubnet(subnet));
         String id = removeOneByOne();
 
@@ -133,7 +133,7 @@ class StackNetworksTest {
     }
 
     @Test
-    void aRedeployWithOtherSettingsGetsANewNetwork() throws Refusal {
+    void aRedeployWithOtherSettingsGetsANewNetwork() throws RejectedException {
         deploy(1, Network.newBuilder());
         String id = removeOneByOne();
         assertThatThrownBy(() -> deploy(1, Network.newBuilder().setInternal(true).setSubnet("10.64.0.0/20")))

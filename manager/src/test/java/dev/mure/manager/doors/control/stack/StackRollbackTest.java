@@ -12,11 +12,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.service.CreateService;
-import dev.mure.manager.doors.control.service.GivenLogin;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.RequestLogin;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.RemoveService;
 import dev.mure.manager.planning.ServiceLogins;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.UpdateConfig;
 import java.util.Optional;
@@ -39,7 +39,7 @@ class StackRollbackTest {
     }
 
     /** False if all was over by then. */
-    private static boolean losesItsLeaderAfter(int steps) throws Refusal {
+    private static boolean losesItsLeaderAfter(int steps) throws RejectedException {
         StackScenario shop = new StackScenario().service("db", "db:1").service("web", "web:1", replicas(2), "db")
                 .service("worker", "worker:1").config("site", "one", "web").deployed();
         shop.service("db", "db:2").service("web", "crash:2", replicas(3), "db").service("cache", "cache:1")
@@ -144,7 +144,7 @@ class StackRollbackTest {
         }
     }
 
-    private void migrated() throws Refusal {
+    private void migrated() throws RejectedException {
         shop.service("migrate", "job:1", job()).service("web", "web:1", "migrate").deploy();
         assertThat(shop.pass(2).finish("migrate").end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
     }
@@ -155,7 +155,7 @@ class StackRollbackTest {
         shop.service("db", "db:2").service("web", "web:2").deployed();
         shop.decide(
                 new CreateService("other", port(80).apply(SpecSamples.redis("other", "other:1").toBuilder()).build(),
-                        new GivenLogin(Optional.empty()), LookedUpImage.NONE));
+                        new RequestLogin(Optional.empty()), ResolvedImage.NONE));
 
         shop.rollBack();
         assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_PAUSED);

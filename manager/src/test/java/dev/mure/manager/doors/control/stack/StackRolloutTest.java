@@ -12,13 +12,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.RemoveService;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.rollout.RolloutControl;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.SpecLimits;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject.KindCase;
@@ -85,7 +85,7 @@ class StackRolloutTest {
                 .setSpecVersion(shop.stored("web").getSpecVersion())
                 .setSpec(new ServiceViews(shop.state()).spec(shop.stored("web")));
         force.getSpecBuilder().getTaskBuilder().setForceUpdate(1);
-        shop.decide(new UpdateService(force.build(), LookedUpImage.NONE));
+        shop.decide(new UpdateService(force.build(), ResolvedImage.NONE));
 
         assertThat(effects(shop.pass(10).login("web", "tuesday").deploy())).containsExactly("shop_web UNCHANGED");
         assertThat(ServiceLogins.find(shop.state(), shop.stored("web").getId(), "web:1"))
@@ -157,7 +157,7 @@ class StackRolloutTest {
         assertThat(shop.running()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");
     }
 
-    private void atACanary() throws Refusal {
+    private void atACanary() throws RejectedException {
         UnaryOperator<ServiceSpec.Builder> canary = spec -> replicas(2).apply(spec)
                 .setUpdate(UpdateConfig.newBuilder().setCanary(Share.newBuilder().setCount(1)));
         shop.service("db", "db:1").service("web", "web:1", canary, "db").service("proxy", "proxy:1", "web").deployed();

@@ -6,15 +6,15 @@ import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.service.CreateService;
-import dev.mure.manager.doors.control.service.GivenLogin;
-import dev.mure.manager.doors.control.service.LookedUpImage;
+import dev.mure.manager.doors.control.service.RequestLogin;
+import dev.mure.manager.doors.control.service.ResolvedImage;
 import dev.mure.manager.doors.control.service.ServiceViews;
 import dev.mure.manager.doors.control.service.UpdateService;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.planning.TaskFate;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
@@ -52,7 +52,7 @@ final class StackScenario {
             Scenario.nodes(2).agentOfLevel("n1", FeatureLevel.OWN).agentOfLevel("n2", FeatureLevel.OWN);
     private final Map<String, StackService.Builder> services = new TreeMap<>();
     private final Map<String, String> configs = new TreeMap<>();
-    private final Map<String, LookedUpImage> images = new TreeMap<>();
+    private final Map<String, ResolvedImage> images = new TreeMap<>();
     private final List<String> inactive = new ArrayList<>();
     private int lastId;
 
@@ -80,16 +80,16 @@ final class StackScenario {
     }
 
     /** Changes a service as {@code service update} does. */
-    StackScenario byHand(String service, UnaryOperator<ServiceSpec.Builder> change) throws Refusal {
+    StackScenario byHand(String service, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
         ServiceSpec spec = change.apply(spec(service).toBuilder()).build();
-        decide(new UpdateService(ServiceTurn.request(stored(service), spec).build(), LookedUpImage.NONE));
+        decide(new UpdateService(StepApplier.request(stored(service), spec).build(), ResolvedImage.NONE));
         return this;
     }
 
     /** Creates a service that belongs to no stack. */
-    StackScenario plain(String name, String image, UnaryOperator<ServiceSpec.Builder> change) throws Refusal {
+    StackScenario plain(String name, String image, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
         decide(new CreateService(nextId(), change.apply(SpecSamples.redis("shop_" + name, image).toBuilder()).build(),
-                new GivenLogin(Optional.empty()), LookedUpImage.NONE));
+                new RequestLogin(Optional.empty()), ResolvedImage.NONE));
         return this;
     }
 
@@ -123,11 +123,11 @@ final class StackScenario {
         return answer.getChangesList().stream().map(change -> change.getName() + " " + change.getEffect()).toList();
     }
 
-    DeployStackResponse deploy() throws Refusal {
+    DeployStackResponse deploy() throws RejectedException {
         return deploy(false);
     }
 
-    DeployStackResponse deploy(boolean prune) throws Refusal {
+    DeployStackResponse deploy(boolean prune) throws RejectedException {
         return deploy(prune, StackSpec.newBuilder()
                 .setName("shop")
                 .addAllConfigs(configs.entrySet()
@@ -140,7 +140,7 @@ final class StackScenario {
                 .addAllServices(services.values().stream().map(StackService.Builder::build).toList()).build());
     }
 
-    DeployStackResponse deploy(boolean prune, StackSpec stack) throws Refusal {
+    DeployStackResponse deploy(boolean prune, StackSpec stack) throws RejectedException {
         return decide(new DeployStack(
                 DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).addAllInactiveServices(inactive)
                         .build(),
@@ -148,7 +148,7 @@ final class StackScenario {
     }
 
     /** Deploys, and lets it come to a good end. */
-    StackScenario deployed() throws Refusal {
+    StackScenario deployed() throws RejectedException {
         deploy();
         assertThat(end()).as(view().getMessage()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         return this;
@@ -156,7 +156,7 @@ final class StackScenario {
 
     /** What the registry says that the tag of a service means. */
     StackScenario pushed(String service, String digest) {
-        images.put("shop_" + service, new LookedUpImage(Optional.of(digest), List.of()));
+        images.put("shop_" + service, new ResolvedImage(Optional.of(digest), List.of()));
         return this;
     }
 
@@ -182,11 +182,11 @@ final class StackScenario {
         return this;
     }
 
-    void rollBack() throws Refusal {
+    void rollBack() throws RejectedException {
         decide(new RollBackStack("shop", this::nextId, "admin alice"));
     }
 
-    void remove() throws Refusal {
+    void remove() throws RejectedException {
         decide(new RemoveStack("shop", this::nextId));
     }
 
@@ -194,8 +194,8 @@ final class StackScenario {
         return "id" + ++lastId;
     }
 
-    <R> R decide(Decision<R> decision) throws Refusal {
-        Decided<R> decided = decision.decide(state(), cluster.now());
+    <R> R decide(Decision<R> decision) throws RejectedException {
+        DecisionResult<R> decided = decision.decide(state(), cluster.now());
         commit(decided.mutations());
         return decided.answer();
     }
@@ -217,7 +217,7 @@ final class StackScenario {
 
     void look() {
         for (NamedObject stack : state().objects(KindCase.STACK)) {
-            commit(new StackProgress(stack.getId(), this::nextId).decide(state(), cluster.now()).mutations());
+            commit(new ReconcileStack(stack.getId(), this::nextId).decide(state(), cluster.now()).mutations());
         }
     }
 
@@ -255,7 +255,7 @@ final class StackScenario {
     private String images(Service service) {
         return state().tasksOfService(service.getId())
                 .stream()
-                .filter(task -> TaskFate.runs(state(), task) && TaskFate.holds(state(), task))
+                .filter(task -> EffectiveTaskState.runs(state(), task) && EffectiveTaskState.holds(state(), task))
                 .map(task -> state().revision(service.getId(), task.getRevision()).orElseThrow().getTask()
                         .getContainer().getImage())
                 .collect(Collectors.joining(","));

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.doors.api.SpecSamples;
 import dev.mure.manager.doors.control.service.RemoveService;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ServiceSpec;
@@ -32,7 +32,7 @@ class StackSharedFilesTest {
     }
 
     @BeforeEach
-    void aStackWithAConfig() throws Refusal {
+    void aStackWithAConfig() throws RejectedException {
         shop.service("web", "web:1").config("site", "one", "web").deployed();
     }
 

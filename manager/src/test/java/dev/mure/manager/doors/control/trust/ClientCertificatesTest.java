@@ -10,9 +10,9 @@ import dev.mure.manager.doors.api.Caller;
 import dev.mure.manager.doors.api.FakeState;
 import dev.mure.manager.doors.api.TestOperator;
 import dev.mure.manager.doors.api.TestTrust;
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.IssueClientCertificateRequest;
@@ -52,8 +52,8 @@ class ClientCertificatesTest {
                 .setValid(Durations.fromDays(1));
     }
 
-    private <R> R decide(Decision<R> decision, long nowMillis) throws Refusal {
-        Decided<R> decided = decision.decide(state.current(), nowMillis);
+    private <R> R decide(Decision<R> decision, long nowMillis) throws RejectedException {
+        DecisionResult<R> decided = decision.decide(state.current(), nowMillis);
         if (!decided.mutations().isEmpty()) {
             state.apply(decided.mutations().toArray(Mutation[]::new));
         }
@@ -61,7 +61,7 @@ class ClientCertificatesTest {
     }
 
     private IssueClientCertificate.Granted issue(IssueClientCertificateRequest.Builder request, String key,
-            long nowMillis) throws Refusal {
+            long nowMillis) throws RejectedException {
         return decide(new IssueClientCertificate(request.build(), ByteString.copyFromUtf8(key), ALICE,
                 NOW.plusMillis(nowMillis)), nowMillis);
     }
@@ -90,7 +90,7 @@ class ClientCertificatesTest {
         assertThat(issue(bob(), "key of bob", DAY_MILLIS / 4).valid()).isEqualTo(java.time.Duration.ofHours(18));
         assertThat(noted()).hasSize(1);
         assertThatThrownBy(() -> issue(bob().setRole(OperatorRole.OPERATOR_ROLE_ADMIN), "key of bob", 0))
-                .isInstanceOf(Refusal.class).hasMessageContaining("there is a certificate for it already");
+                .isInstanceOf(RejectedException.class).hasMessageContaining("there is a certificate for it already");
     }
 
     @Test
@@ -114,7 +114,7 @@ class ClientCertificatesTest {
                                         .build())
                                 .toList()))
                 .build());
-        assertThatThrownBy(() -> issue(bob(), "one more", 0)).isInstanceOf(Refusal.class)
+        assertThatThrownBy(() -> issue(bob(), "one more", 0)).isInstanceOf(RejectedException.class)
                 .hasMessageStartingWith("there are 1000 client certificates already");
     }
 
@@ -136,7 +136,7 @@ class ClientCertificatesTest {
     @ParameterizedTest
     @MethodSource("faults")
     void saysWhatIsWrong(IssueClientCertificateRequest.Builder request, String line) {
-        assertThatThrownBy(() -> issue(request, "key", 0)).isInstanceOf(Refusal.class).hasMessageStartingWith(line);
+        assertThatThrownBy(() -> issue(request, "key", 0)).isInstanceOf(RejectedException.class).hasMessageStartingWith(line);
         assertThat(noted()).isEmpty();
     }
 
@@ -144,20 +144,20 @@ class ClientCertificatesTest {
     void revokesByAPrefixThatIsUnique() throws Exception {
         issue(bob(), "ab", 0);
         issue(bob().setName("carol"), "ac", 0);
-        assertThatThrownBy(() -> decide(new RevokeClientCertificate("61"), 0)).isInstanceOf(Refusal.class)
+        assertThatThrownBy(() -> decide(new RevokeClientCertificate("61"), 0)).isInstanceOf(RejectedException.class)
                 .hasMessageEndingWith("is ambiguous: 2 ids begin so");
-        assertThatThrownBy(() -> decide(new RevokeClientCertificate("62"), 0)).isInstanceOf(Refusal.class)
+        assertThatThrownBy(() -> decide(new RevokeClientCertificate("62"), 0)).isInstanceOf(RejectedException.class)
                 .hasMessageContaining("not found");
-        assertThatThrownBy(() -> decide(new RevokeClientCertificate(""), 0)).isInstanceOf(Refusal.class);
+        assertThatThrownBy(() -> decide(new RevokeClientCertificate(""), 0)).isInstanceOf(RejectedException.class);
         assertThat(decide(new RevokeClientCertificate("6163"), 0).getName()).isEqualTo("carol");
         assertThat(noted()).extracting(ClientCertificate::getRevoked).containsExactly(false, true);
         long index = state.current().index();
         assertThat(decide(new RevokeClientCertificate("6163"), 0).getIndex()).isEqualTo(index);
         // It stays useless: the same key gets no other.
-        assertThatThrownBy(() -> issue(bob().setName("carol"), "ac", 0)).isInstanceOf(Refusal.class);
+        assertThatThrownBy(() -> issue(bob().setName("carol"), "ac", 0)).isInstanceOf(RejectedException.class);
     }
 
-    private IssueClientCertificate.Granted renew(String key, String reader, long nowMillis) throws Refusal {
+    private IssueClientCertificate.Granted renew(String key, String reader, long nowMillis) throws RejectedException {
         return decide(new RenewClientCertificate(ByteString.copyFromUtf8(key),
                 new Caller(Caller.Kind.READER, "", reader), NOW.plusMillis(nowMillis)), nowMillis);
     }

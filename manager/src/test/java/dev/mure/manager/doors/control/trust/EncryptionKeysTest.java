@@ -3,9 +3,9 @@ package dev.mure.manager.doors.control.trust;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.replication.leader.Decided;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.Refusal;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.vault.KeyRing;
 import dev.mure.manager.replication.vault.UnlockKey;
 import dev.mure.manager.state.store.Applier;
@@ -39,7 +39,7 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void autolockIsTurnedOnWithANewUnlockKeyAndANewDataKey() throws Refusal {
+    void autolockIsTurnedOnWithANewUnlockKeyAndANewDataKey() throws RejectedException {
         assertThat(keys.unlockKey(state).getUnlockKey()).isEmpty();
         SetAutolockResponse answer = decide(keys.setAutolock(true));
         assertThat(answer.getChanged()).isTrue();
@@ -57,7 +57,7 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void autolockIsTurnedOff() throws Refusal {
+    void autolockIsTurnedOff() throws RejectedException {
         decide(keys.setAutolock(true));
         assertThat(decide(keys.setAutolock(false)).getChanged()).isTrue();
         assertThat(EncryptionKeys.unlockKeyOf(state)).isEqualTo(Optional.empty());
@@ -65,8 +65,8 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void theUnlockKeyIsExchangedIfThereIsOne() throws Refusal {
-        assertThatThrownBy(() -> decide(keys.rotateUnlockKey())).isInstanceOf(Refusal.class)
+    void theUnlockKeyIsExchangedIfThereIsOne() throws RejectedException {
+        assertThatThrownBy(() -> decide(keys.rotateUnlockKey())).isInstanceOf(RejectedException.class)
                 .hasMessageContaining("no unlock key is set");
         decide(keys.setAutolock(true));
         String before = keys.unlockKey(state).getUnlockKey();
@@ -76,7 +76,7 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void theDataKeyIsExchangedUnderAnIdThatNobodyHas() throws Refusal {
+    void theDataKeyIsExchangedUnderAnIdThatNobodyHas() throws RejectedException {
         decide(keys.setAutolock(true));
         String unlockKey = keys.unlockKey(state).getUnlockKey();
         RotateDataKeyResponse answer = decide(keys.rotateDataKey());
@@ -88,8 +88,8 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void noKeyIsInTheState() throws Refusal {
-        Decided<RotateDataKeyResponse> decided = keys.rotateDataKey().decide(state, 0);
+    void noKeyIsInTheState() throws RejectedException {
+        DecisionResult<RotateDataKeyResponse> decided = keys.rotateDataKey().decide(state, 0);
         var key = decided.mutations().getLast().getBeginDataKey().getKey();
         apply(decided.mutations());
         assertThat(state.records().map(record -> record.toByteString()))
@@ -101,8 +101,8 @@ class EncryptionKeysTest {
         return state.cluster().orElseThrow().getEncryption();
     }
 
-    private <R> R decide(Decision<R> decision) throws Refusal {
-        Decided<R> decided = decision.decide(state, 0);
+    private <R> R decide(Decision<R> decision) throws RejectedException {
+        DecisionResult<R> decided = decision.decide(state, 0);
         apply(decided.mutations());
         return decided.answer();
     }

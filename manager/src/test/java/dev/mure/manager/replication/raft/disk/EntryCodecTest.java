@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mure.manager.replication.raft.TestCluster;
 import dev.mure.manager.replication.raft.TestKeys;
-import dev.mure.manager.replication.vault.AlteredException;
+import dev.mure.manager.replication.vault.IntegrityException;
 import dev.mure.manager.replication.vault.DataKey;
 import dev.mure.manager.replication.vault.DataKeys;
 import dev.mure.manager.replication.vault.KeyMissingException;
@@ -71,7 +71,7 @@ class EntryCodecTest {
                 sealed.toBuilder().setSalt(flipped(sealed.getSalt())),
                 sealed.toBuilder().clearSalt());
         for (Envelope.Builder envelope : altered) {
-            assertThatThrownBy(() -> decode(envelope)).isInstanceOf(AlteredException.class)
+            assertThatThrownBy(() -> decode(envelope)).isInstanceOf(IntegrityException.class)
                     .hasMessageContaining("the log entry is damaged or was altered");
         }
     }
@@ -80,7 +80,7 @@ class EntryCodecTest {
     void anEntryOfAnotherClusterWithTheSameKeyIsNotTaken() throws Exception {
         KeyRing elsewhere = KeyRing.empty("another cluster").with(TestKeys.RING.keys().values());
         ByteString bytes = codec(TestKeys.of(elsewhere)).encode(BATCH);
-        assertThatThrownBy(() -> codec.decode(bytes)).isInstanceOf(AlteredException.class);
+        assertThatThrownBy(() -> codec.decode(bytes)).isInstanceOf(IntegrityException.class);
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.replication.raft.TestCluster;
-import dev.mure.manager.state.store.Applied;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class StateFeedTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final AtomicLong nanos = new AtomicLong(5_000_000_000L);
     private final StateFeed feed = new StateFeed(nanos::get);
@@ -96,9 +96,9 @@ class StateFeedTest {
             List<Future<ClusterState>> waiting = new ArrayList<>();
             for (int i = 2; i <= 50; i++) {
                 int index = i;
-                waiting.add(waiters.submit(() -> feed.awaitIndex(index, PATIENCE)));
+                waiting.add(waiters.submit(() -> feed.awaitIndex(index, TIMEOUT)));
             }
-            Future<ClusterState> log = waiters.submit(() -> feed.awaitLog(60, PATIENCE));
+            Future<ClusterState> log = waiters.submit(() -> feed.awaitLog(60, TIMEOUT));
             for (int i = 2; i <= 50; i++) {
                 apply("n" + i, i, false);
             }
@@ -117,7 +117,7 @@ class StateFeedTest {
             apply("a", 1, false);
             apply("b", 2, false);
             apply("a", 3, false);
-            Change change = subscription.take(Duration.ZERO).orElseThrow();
+            StateChange change = subscription.take(Duration.ZERO).orElseThrow();
             assertThat(change.delta().nodes()).containsExactly("a", "b");
             assertThat(change.state()).isSameAs(feed.current());
             assertThat(subscription.take(Duration.ofMillis(1))).isEmpty();
@@ -131,7 +131,7 @@ class StateFeedTest {
             assertThat(subscription.take(Duration.ZERO)).isEmpty();
             apply("b", 2, false);
             apply("a", 3, false);
-            Change change = subscription.take(Duration.ZERO).orElseThrow();
+            StateChange change = subscription.take(Duration.ZERO).orElseThrow();
             assertThat(change.delta().nodes()).containsExactly("b");
             assertThat(change.state().node("a")).isPresent();
         }
@@ -156,12 +156,12 @@ class StateFeedTest {
                 for (int j = i; j < i + 500; j++) {
                     batch.addTransactions(TestCluster.put(0, "n" + j, "x").getTransactions(0));
                 }
-                Applied applied = Applier.apply(state, batch.build(), 0);
+                ApplyResult applied = Applier.apply(state, batch.build(), 0);
                 state = applied.state();
                 feed.applied(state, applied.delta(), i, false);
             }
             feed.applied(state, StateDelta.NONE, 0, false);
-            Applied more = Applier.apply(state, TestCluster.put(0, "n", "x"), 0);
+            ApplyResult more = Applier.apply(state, TestCluster.put(0, "n", "x"), 0);
             feed.applied(more.state(), more.delta(), 0, false);
             assertThat(subscription.take(Duration.ZERO).orElseThrow().delta().restored()).isTrue();
         }
@@ -170,7 +170,7 @@ class StateFeedTest {
     @Test
     void closingWakesTheTakerAndEndsTheSubscription() throws Exception {
         Subscription subscription = feed.subscribe("test", _ -> true);
-        CompletableFuture<Optional<Change>> taken = new CompletableFuture<>();
+        CompletableFuture<Optional<StateChange>> taken = new CompletableFuture<>();
         Thread taker = Thread.ofVirtual().start(() -> take(subscription, taken));
         TestCluster.awaitTrue("it waits", () -> taker.getState() == Thread.State.WAITING);
         subscription.close();
@@ -216,7 +216,7 @@ class StateFeedTest {
         Map<String, String> picture = new HashMap<>();
         long index = 0;
         while (index < lastIndex) {
-            Change change = subscription.take(PATIENCE).orElseThrow();
+            StateChange change = subscription.take(TIMEOUT).orElseThrow();
             assertThat(change.state().index()).isGreaterThanOrEqualTo(index);
             index = change.state().index();
             if (change.delta().restored()) {
@@ -240,7 +240,7 @@ class StateFeedTest {
         return names;
     }
 
-    private static void take(Subscription subscription, CompletableFuture<Optional<Change>> taken) {
+    private static void take(Subscription subscription, CompletableFuture<Optional<StateChange>> taken) {
         try {
             taken.complete(subscription.take());
         } catch (InterruptedException e) {
@@ -253,7 +253,7 @@ class StateFeedTest {
     }
 
     private void apply(String nodeId, long clockMillis, boolean own) {
-        Applied applied = Applier.apply(feed.current(), batch(nodeId, clockMillis), 1);
+        ApplyResult applied = Applier.apply(feed.current(), batch(nodeId, clockMillis), 1);
         feed.applied(applied.state(), applied.delta(), ++logIndex, own);
     }
 

@@ -1,0 +1,104 @@
+package dev.mure.agent;
+
+import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.RuntimeDescription;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Asks the container engine again and again whether it is there, so that the cluster can be told when it is not. */
+final class EngineMonitor implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(EngineMonitor.class);
+
+    /** To say who it is Docker's engine starts other programs. One that was out of reach is asked at once. */
+    private static final int LOOKS_BETWEEN_DESCRIPTIONS = 15;
+
+    private final ContainerRuntime runtime;
+    private final Duration period;
+    private final Thread thread = Thread.ofVirtual().name("engine-watch").unstarted(this::run);
+    private final CountDownLatch firstLook = new CountDownLatch(1);
+    private volatile String trouble = "the container engine has not answered yet";
+    private volatile Optional<RuntimeDescription> engine = Optional.empty();
+    private long looks;
+
+    private EngineMonitor(ContainerRuntime runtime, Duration period) {
+        this.runtime = runtime;
+        this.period = period;
+    }
+
+    static EngineMonitor start(ContainerRuntime runtime, Duration period) {
+        EngineMonitor watch = new EngineMonitor(runtime, period);
+        watch.thread.start();
+        return watch;
+    }
+
+    /** Waits until it is known whether the engine is there, but not for an engine that keeps silent. */
+    void awaitFirstLook(Duration timeout) throws InterruptedException {
+        boolean _ = firstLook.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /** What is wrong with it, in one line; empty if it answers. */
+    String trouble() {
+        return trouble;
+    }
+
+    /** The engine as it was when it answered last: an upgrade may make another one of it. Empty before the first answer. */
+    Optional<RuntimeDescription> engine() {
+        return engine;
+    }
+
+    private void run() {
+        try {
+            while (true) {
+                look();
+                firstLook.countDown();
+                Thread.sleep(period);
+            }
+        } catch (InterruptedException e) {
+            log.debug("Ended");
+        }
+    }
+
+    private void look() throws InterruptedException {
+        String found = "";
+        try {
+            if (trouble.isEmpty() && ++looks % LOOKS_BETWEEN_DESCRIPTIONS != 0) {
+                runtime.ping();
+            } else {
+                describe();
+            }
+        } catch (ContainerRuntimeException e) {
+            found = "the container engine is in trouble: " + e.reason();
+        }
+        if (!found.equals(trouble)) {
+            if (!found.isEmpty()) {
+                log.warn("{}", found);
+            } else if (firstLook.getCount() == 0) {
+                log.warn("The container engine answers again");
+            }
+            trouble = found;
+        }
+    }
+
+    private void describe() throws ContainerRuntimeException, InterruptedException {
+        RuntimeDescription now = runtime.describe();
+        if (!now.support().ignored().isEmpty() && !engine.equals(Optional.of(now))) {
+            log.info("Passed over on this node, whatever services ask for: {}",
+                    String.join(", ", now.support().ignored()));
+        }
+        if (engine.isEmpty()) {
+            log.info("Runs containers with {} {}", now.runtime(), now.version());
+        }
+        engine = Optional.of(now);
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+}

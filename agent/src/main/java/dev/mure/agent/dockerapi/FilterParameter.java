@@ -1,0 +1,90 @@
+package dev.mure.agent.dockerapi;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** The {@code filters} parameter of a request: the values given for each key. */
+record FilterParameter(Map<String, List<String>> values) {
+
+    private static final String PARAMETER = "filters";
+
+    /** Reads both of Docker's encodings: sets as objects, and the older lists. */
+    static FilterParameter of(ProxyRequest request) throws ApiException {
+        String text = request.query(PARAMETER).filter(given -> !given.isBlank() && !given.equals("null")).orElse("{}");
+        Map<String, List<String>> values = new LinkedHashMap<>();
+        for (Map.Entry<String, JsonElement> filter : JsonFields.parseObject(text).orElseThrow(FilterParameter::invalid)
+                .entrySet()) {
+            if (filter.getValue() instanceof JsonObject set) {
+                values.put(filter.getKey(), List.copyOf(set.keySet()));
+            } else if (filter.getValue() instanceof JsonArray list
+                    && list.asList().stream().allMatch(JsonPrimitive.class::isInstance)) {
+                values.put(filter.getKey(), list.asList().stream().map(JsonElement::getAsString).toList());
+            } else if (!filter.getValue().isJsonNull()) {
+                throw invalid();
+            }
+        }
+        return new FilterParameter(values);
+    }
+
+    private static ApiException invalid() {
+        return new ApiException(HttpResponseStatus.BAD_REQUEST,
+                "invalid filter: expected JSON such as {\"label\":{\"a=b\":true}}");
+    }
+
+    List<String> get(String key) {
+        return values.getOrDefault(key, List.of());
+    }
+
+    /** True if the key is not filtered by, or any of its values passes. */
+    boolean allows(String key, Predicate<String> test) {
+        return get(key).isEmpty() || get(key).stream().anyMatch(test);
+    }
+
+    /** True if the labels have every KEY or KEY=VALUE that is given for the filter's key. */
+    boolean matchesAll(String key, JsonObject labels) {
+        return get(key).stream().map(label -> label.split("=", 2)).allMatch(label -> labels.has(label[0])
+                && (label.length == 1 || JsonFields.string(labels, label[0]).equals(label[1])));
+    }
+
+    /** The value of a boolean filter; empty if it is absent or malformed, which the engine then reports. */
+    Optional<Boolean> flag(String key) {
+        return switch (String.join(",", get(key))) {
+            case "true", "1" -> Optional.of(true);
+            case "false", "0" -> Optional.of(false);
+            default -> Optional.empty();
+        };
+    }
+
+    FilterParameter without(String key) {
+        Map<String, List<String>> others = new LinkedHashMap<>(values);
+        others.remove(key);
+        return new FilterParameter(others);
+    }
+
+    FilterParameter plus(String key, List<String> more) {
+        Map<String, List<String>> all = new LinkedHashMap<>(values);
+        List<String> combined = new ArrayList<>(get(key));
+        combined.addAll(more);
+        all.put(key, combined);
+        return new FilterParameter(all);
+    }
+
+    ProxyRequest applyTo(ProxyRequest request) {
+        JsonObject filters = new JsonObject();
+        values.forEach((key, given) -> {
+            JsonObject set = new JsonObject();
+            given.forEach(value -> set.addProperty(value, true));
+            filters.add(key, set);
+        });
+        return request.withQuery(PARAMETER, filters.toString());
+    }
+}

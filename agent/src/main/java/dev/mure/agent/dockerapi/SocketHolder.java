@@ -1,0 +1,101 @@
+package dev.mure.agent.dockerapi;
+
+import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.channel.unix.Socket;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A shell process that holds the listening socket between two agents that are started by hand. Some process has to: a
+ * socket's file cannot be bound a second time, and running containers have mounted that file.
+ */
+final class SocketHolder {
+
+    private static final Logger log = LoggerFactory.getLogger(SocketHolder.class);
+
+    /** The socket's descriptor in the keeper. */
+    private static final int DESCRIPTOR = 3;
+    /** Ignores the signals of the agent's terminal, and exits once the file is removed or replaced. */
+    private static final String SCRIPT = "trap '' HUP INT QUIT; exec 3<&0 </dev/null; inode=$(ls -di -- \"$0\");"
+            + " while [ -S \"$0\" ] && [ \"$(ls -di -- \"$0\")\" = \"$inode\" ]; do sleep 60; done";
+    private static final String OWNER = "unix:uid";
+
+    private SocketHolder() {}
+
+    static void start(Path path, Socket socket) throws IOException {
+        FileDescriptors.startWithInput(socket.intValue(), new ProcessBuilder("sh", "-c", SCRIPT, path.toString())
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(ProcessBuilder.Redirect.DISCARD));
+    }
+
+    /**
+     * Takes the socket from the keeper of an earlier agent. A command line proves nothing, so a socket is adopted only
+     * if this user created it and the file leads to it.
+     */
+    static Optional<Socket> adopt(Path path) {
+        if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
+            return Optional.empty();
+        }
+        for (ProcessHandle candidate : ProcessHandle.allProcesses().filter(one -> isKeeperOf(path, one)).toList()) {
+            try {
+                Optional<Socket> socket = take(candidate, path);
+                if (socket.isPresent()) {
+                    return socket;
+                }
+            } catch (IOException e) {
+                log.warn("Cannot take {} from process {}; recreate the containers that mount it: {}", path,
+                        candidate.pid(), e.getMessage());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isKeeperOf(Path path, ProcessHandle process) {
+        List<String> arguments = process.info().arguments().map(List::of).orElse(List.of());
+        return arguments.size() == 3 && arguments.getFirst().equals("-c")
+                && arguments.getLast().equals(path.toString());
+    }
+
+    private static Optional<Socket> take(ProcessHandle keeper, Path path) throws IOException {
+        Object user = Files.getAttribute(Path.of("/proc/self"), OWNER);
+        if (!user.equals(Files.getAttribute(Path.of("/proc/" + keeper.pid()), OWNER))
+                || !user.equals(Files.getAttribute(path, OWNER, LinkOption.NOFOLLOW_LINKS))) {
+            return Optional.empty();
+        }
+        Socket socket = new Socket(FileDescriptors.copyFrom(keeper.pid(), DESCRIPTOR));
+        boolean verified = false;
+        try {
+            verified = user.equals(Files.getAttribute(Path.of("/proc/self/fd/" + socket.intValue()), OWNER))
+                    && leadsTo(path, socket);
+            return verified ? Optional.of(socket) : Optional.empty();
+        } finally {
+            if (!verified) {
+                socket.close();
+            }
+        }
+    }
+
+    /**
+     * Checks the inode by connecting through the file. The kernel tells a client which process last called
+     * {@code listen}, and this process has done so on no other socket.
+     */
+    private static boolean leadsTo(Path path, Socket socket) throws IOException {
+        socket.listen(DockerSocket.BACKLOG);
+        Socket probe = Socket.newSocketDomain();
+        try {
+            return probe.connect(new DomainSocketAddress(path.toFile()))
+                    && FileDescriptors.peerProcess(probe.intValue()) == ProcessHandle.current().pid();
+        } catch (IOException e) {
+            log.debug("Nothing listens at {}", path, e);
+            return false;
+        } finally {
+            probe.close();
+        }
+    }
+}

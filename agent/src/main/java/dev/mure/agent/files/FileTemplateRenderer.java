@@ -1,0 +1,103 @@
+package dev.mure.agent.files;
+
+import com.google.protobuf.ByteString;
+import dev.mure.node.HostName;
+import dev.mure.node.Platform;
+import dev.mure.node.template.TaskTemplate;
+import dev.mure.node.template.TaskTemplate.Unfillable;
+import dev.mure.node.template.TemplateException;
+import dev.mure.v1.Assignment;
+import dev.mure.v1.ConfigReference;
+import dev.mure.v1.Label;
+import dev.mure.v1.SecretReference;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Fills in the secrets and configs of a task that are templates. */
+final class FileTemplateRenderer implements TaskTemplate.Lookup {
+
+    private final Assignment order;
+    private final String taskName;
+    private final String nodeId;
+    private final Function<String, Optional<ByteString>> contents;
+
+    /** @param contents of the task's secrets and configs, by their ids, as they were made */
+    FileTemplateRenderer(Assignment order, String taskName, String nodeId, Function<String, Optional<ByteString>> contents) {
+        this.order = order;
+        this.taskName = taskName;
+        this.nodeId = nodeId;
+        this.contents = contents;
+    }
+
+    ByteString of(String what, String driver, ByteString template) throws UnusableFileException {
+        if (!driver.equals(TaskTemplate.DRIVER)) {
+            throw new UnusableFileException(what + " needs the template driver " + driver
+                    + ", which this agent does not know: upgrade it");
+        }
+        try {
+            return ByteString.copyFromUtf8(TaskTemplate.parse(template.toStringUtf8()).fillIn(task(), this));
+        } catch (Unfillable e) {
+            throw new UnusableFileException(what + " is a template that can't be filled in: " + e.getMessage());
+        } catch (TemplateException e) {
+            throw new UnusableFileException(what + " is no template that this agent can read, from line "
+                    + e.line() + " on: upgrade it");
+        }
+    }
+
+    private TaskTemplate.Task task() {
+        return new TaskTemplate.Task(order.getServiceId(), order.getServiceName(),
+                order.getServiceLabelsList().stream().collect(Collectors.toMap(Label::getKey, Label::getValue)),
+                new TaskTemplate.Node(nodeId, hostname(), Platform.os(), Platform.architecture()),
+                order.getTaskId(), taskName, order.getSlot());
+    }
+
+    /** Older managers don't say it. */
+    private String hostname() {
+        return order.getNodeHostname().isEmpty() ? HostName.ofThisMachine() : order.getNodeHostname();
+    }
+
+    /** As Docker does, one is found in other letters too if there is none in these. */
+    @Override
+    public Optional<String> variable(String name) {
+        return variable(name::equals).or(() -> variable(name::equalsIgnoreCase));
+    }
+
+    private Optional<String> variable(Predicate<String> name) {
+        List<String> variables = order.getSpec().getContainer().getEnvList();
+        return variables.stream()
+                .map(variable -> variable.split("=", 2))
+                .filter(variable -> variable.length == 2 && name.test(variable[0]))
+                .map(variable -> variable[1])
+                .reduce((earlier, later) -> later);
+    }
+
+    @Override
+    public Optional<String> secret(String target) {
+        return order.getSpec().getContainer().getSecretsList().stream()
+                .filter(secret -> secret.hasFile() && secret.getFile().getName().equals(target))
+                .findFirst()
+                .map(SecretReference::getSecretId)
+                .flatMap(contents)
+                .map(FileTemplateRenderer::text);
+    }
+
+    @Override
+    public Optional<String> config(String target) {
+        return order.getSpec().getContainer().getConfigsList().stream()
+                .filter(config -> config.getFile().getName().equals(target))
+                .findFirst()
+                .map(ConfigReference::getConfigId)
+                .flatMap(contents)
+                .map(FileTemplateRenderer::text);
+    }
+
+    private static String text(ByteString content) {
+        if (!content.isValidUtf8()) {
+            throw new Unfillable("another secret or config that it takes in is no text");
+        }
+        return content.toStringUtf8();
+    }
+}

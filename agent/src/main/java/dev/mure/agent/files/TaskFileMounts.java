@@ -1,0 +1,210 @@
+package dev.mure.agent.files;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A folder per task in memory with its secrets and configs. It is written before each start, for the machine may have been started anew, and
+ * never changed while it is there. Thread-safe.
+ */
+public final class TaskFileMounts implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(TaskFileMounts.class);
+
+    private static final Pattern TASK_ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,99}");
+    private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+    private static final int DIRECTORY_MODE = 0755;
+
+    private final Path root;
+    private final boolean mounted;
+    /** A container of these may be in the making: nobody holds it yet. */
+    private final Set<String> written = ConcurrentHashMap.newKeySet();
+
+    /**
+     * A file as it is to be.
+     *
+     * @param uid
+     *            empty: the agent's own user and group
+     */
+    public record Entry(ByteString content, Optional<Integer> uid, Optional<Integer> gid, int mode) {
+
+        /** Never what is in it. */
+        @Override
+        public String toString() {
+            return content.size() + " bytes";
+        }
+    }
+
+    private TaskFileMounts(Path root, boolean mounted) {
+        this.root = root;
+        this.mounted = mounted;
+    }
+
+    /** In a filesystem of their own, which is mounted when it is needed; empty if this process may not do that. */
+    public static Optional<TaskFileMounts> mountedAt(Path root) {
+        return Tmpfs.isPossible() ? Optional.of(new TaskFileMounts(root, true)) : Optional.empty();
+    }
+
+    /** In a folder that lies in memory already; it is made when it is needed. */
+    public static TaskFileMounts in(Path root) {
+        return new TaskFileMounts(root, false);
+    }
+
+    /** Where they are. */
+    public Path root() {
+        return root;
+    }
+
+    /** The folder of a task, whether it is there or not. */
+    public Path of(String taskId) {
+        if (!TASK_ID.matcher(taskId).matches()) {
+            throw new IllegalArgumentException("taskId: " + taskId);
+        }
+        return root.resolve(taskId);
+    }
+
+    /**
+     * Writes a task's folder, whole or not at all. One that is there stays as it is.
+     *
+     * @param files
+     *            by their paths in the folder
+     */
+    public void write(String taskId, Map<String, Entry> files) throws IOException {
+        Path directory = of(taskId);
+        written.add(taskId);
+        open();
+        if (Files.isDirectory(directory)) {
+            return;
+        }
+        Path unfinished = root.resolve("." + taskId);
+        delete(unfinished);
+        makeDirectory(unfinished);
+        for (Map.Entry<String, Entry> file : files.entrySet()) {
+            Path path = Path.of(file.getKey());
+            for (int names = 1; names < path.getNameCount(); names++) {
+                makeDirectory(unfinished.resolve(path.subpath(0, names)));
+            }
+            write(unfinished.resolve(path), file.getValue());
+        }
+        Files.move(unfinished, directory, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Permissions come last: with some of them nobody could write any more. */
+    private static void write(Path path, Entry file) throws IOException {
+        Files.write(path, file.content().toByteArray());
+        if (file.uid().isPresent()) {
+            Files.setAttribute(path, "unix:uid", file.uid().get());
+        }
+        if (file.gid().isPresent()) {
+            Files.setAttribute(path, "unix:gid", file.gid().get());
+        }
+        Files.setAttribute(path, "unix:mode", file.mode());
+    }
+
+    /** Whoever the container runs as may enter; the root of it all keeps others of the machine out. */
+    private static void makeDirectory(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectory(directory);
+            Files.setAttribute(directory, "unix:mode", DIRECTORY_MODE);
+        }
+    }
+
+    private synchronized void open() throws IOException {
+        if (mounted) {
+            Files.createDirectories(root);
+            if (!Tmpfs.isMounted(root)) {
+                Tmpfs.mount(root);
+            }
+            return;
+        }
+        try {
+            Files.createDirectory(root, PRIVATE);
+        } catch (FileAlreadyExistsException e) {
+            // Anybody may make folders there.
+            if (!isOurs()) {
+                throw new IOException(root + " belongs to somebody else: remove it", e);
+            }
+        }
+    }
+
+    private boolean isOurs() throws IOException {
+        return Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)
+                && Files.getAttribute(root, "unix:uid", LinkOption.NOFOLLOW_LINKS)
+                        .equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))
+                && PosixFilePermissions.toString(Files.getPosixFilePermissions(root)).equals("rwx------");
+    }
+
+    /** Removes a task's folder; one that is gone counts as removed. */
+    public void delete(String taskId) throws IOException {
+        delete(of(taskId));
+        written.remove(taskId);
+    }
+
+    /** Removes the folders of tasks that have no container any more, as after a crash. */
+    public void sweep(Collection<String> heldTaskIds) throws IOException {
+        if (!Files.isDirectory(root)) {
+            return;
+        }
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(root)) {
+            for (Path directory : directories) {
+                String taskId = directory.getFileName().toString().replaceFirst("^\\.", "");
+                if (!heldTaskIds.contains(taskId) && !written.contains(taskId)) {
+                    delete(directory);
+                }
+            }
+        }
+    }
+
+    private static void delete(Path directory) throws IOException {
+        if (!Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            return;
+        }
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(file);
+            }
+        }
+    }
+
+    /** Leaves nothing behind if no container needs it. */
+    @Override
+    public synchronized void close() {
+        try {
+            if (Files.isDirectory(root) && isEmpty()) {
+                if (mounted && Tmpfs.isMounted(root)) {
+                    Tmpfs.unmount(root);
+                }
+                Files.delete(root);
+            }
+        } catch (IOException | UncheckedIOException e) {
+            log.debug("{} stays", root, e);
+        }
+    }
+
+    private boolean isEmpty() throws IOException {
+        try (Stream<Path> left = Files.list(root)) {
+            return left.findAny().isEmpty();
+        }
+    }
+}

@@ -1,0 +1,117 @@
+package dev.mure.agent.network;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Our table of the kernel's packet filter, with what else it needs to have an effect. */
+final class NftablesTable {
+
+    private static final Pattern TARGETS = Pattern.compile("(?m)^\\s*dnat to .*$");
+    private static final Pattern ADDRESS = Pattern.compile("[0-9]+(?:\\.[0-9]+){3}");
+
+    private final CommandRunner commands;
+    private final List<MarkRule> markRules;
+    private final InputChains inputChains;
+    private final FirewalldZone zone;
+    private Optional<DataPath> made = Optional.empty();
+    /** Addresses to which old flows may still go. */
+    private final Set<String> left = new HashSet<>();
+
+    /** @param device the interface to other nodes */
+    NftablesTable(CommandRunner commands, String device) {
+        this.commands = commands;
+        this.markRules =
+                List.of(new MarkRule(commands, MarkRule.DOCKER), new MarkRule(commands, MarkRule.INPUT));
+        this.inputChains = new InputChains(commands);
+        this.zone = new FirewalldZone(commands, List.of(device, HairpinLink.DEVICE));
+    }
+
+    /** Looks first whether somebody has changed something. */
+    void make(DataPath path) throws IOException, InterruptedException {
+        boolean there = isThere();
+        if (there && made.isEmpty()) {
+            left.addAll(targetsBefore());
+        }
+        if (!there || !made.map(DataPath::firewall).equals(Optional.of(path.firewall()))) {
+            replace(path);
+        }
+        for (MarkRule rule : markRules) {
+            rule.have();
+        }
+        inputChains.letPass();
+        zone.enter();
+    }
+
+    /** Replaces the whole table, and has flows forget tasks that are not in it. */
+    void replace(DataPath path) throws IOException, InterruptedException {
+        made.ifPresent(before -> left.addAll(before.targets()));
+        String _ = commands.run(path.firewall(), List.of("nft", "-f", "-"));
+        made = Optional.of(path);
+        left.removeAll(path.targets());
+        for (String address : List.copyOf(left)) {
+            forget(address);
+            left.remove(address);
+        }
+    }
+
+    /** Who reloads the firewall wipes all tables. */
+    private boolean isThere() throws IOException, InterruptedException {
+        return commands.run("nft", "list", "tables", "ip").lines().anyMatch(("table ip " + OverlayFirewall.TABLE)::equals);
+    }
+
+    /** Those of an agent that ran before this one. */
+    private Set<String> targetsBefore() throws IOException, InterruptedException {
+        return TARGETS.matcher(commands.run("nft", "list", "table", "ip", OverlayFirewall.TABLE))
+                .results()
+                .flatMap(line -> ADDRESS.matcher(line.group()).results())
+                .map(MatchResult::group)
+                .collect(Collectors.toSet());
+    }
+
+    /** What comes over UDP would go there as long as it comes, and so would a connection that is tried again from the same port. */
+    private void forget(String address) throws IOException, InterruptedException {
+        if (commands.has("conntrack")) {
+            forget("-p", "udp", "-r", address);
+            forget("-p", "tcp", "--state", "SYN_SENT", "-r", address);
+        }
+    }
+
+    private void forget(String... flows) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("conntrack", "-D"));
+        command.addAll(List.of(flows));
+        try {
+            String _ = commands.run("", command);
+        } catch (IOException e) {
+            if (!String.valueOf(e.getMessage()).contains(" 0 flow entries")) {
+                throw e;
+            }
+        }
+    }
+
+    /** The agent ends, and all the rest goes on. */
+    void leaveNamesToOthers() throws IOException, InterruptedException {
+        if (made.isPresent()) {
+            String _ = commands.run(OverlayFirewall.AWAY, List.of("nft", "-f", "-"));
+            made = Optional.empty();
+        }
+    }
+
+    void clear() throws IOException, InterruptedException {
+        if (isThere()) {
+            String _ = commands.run("nft", "delete", "table", "ip", OverlayFirewall.TABLE);
+        }
+        made = Optional.empty();
+        for (MarkRule rule : markRules) {
+            rule.remove();
+        }
+        inputChains.forget();
+        zone.leave();
+    }
+}

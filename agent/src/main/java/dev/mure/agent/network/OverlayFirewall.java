@@ -1,0 +1,182 @@
+package dev.mure.agent.network;
+
+import dev.mure.agent.network.DataPath.Bridge;
+import dev.mure.node.AddressRange;
+import dev.mure.node.SubnetLayout;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The node's nftables table: virtual IPs, and who may talk to whom. It takes the place of the one before in one transaction.
+ *
+ * @param meshDevice
+ *            interface to the other nodes
+ * @param mesh
+ *            addresses of the nodes
+ * @param address
+ *            the node's own
+ * @param second
+ *            leads to the name servers of other nodes
+ * @param others
+ *            addresses of the other nodes
+ * @param networks
+ *            all of the cluster
+ * @param bridges
+ *            those that this node has a part of
+ */
+record OverlayFirewall(String meshDevice, AddressRange mesh, String address, String second, List<String> others,
+        List<SubnetLayout> networks, List<Bridge> bridges, VirtualIps virtual) {
+
+    static final String TABLE = "mure";
+
+    /** Has containers that nobody told of our name servers ask another node, for the time in which this one's agent is away. */
+    static final String AWAY = """
+            flush chain ip mure own_names
+            add rule ip mure own_names goto names
+            """;
+
+    /**
+     * `source` keeps containers from sending with addresses of others; what comes through the {@link HairpinLink} has been there before. `pre` and
+     * `out` bring packets of containers and of the node itself to tasks. `guard` lets only those through that are in the same network, and marks
+     * what Docker must not drop: all else is still for the user's own rules to decide, published ports too. `asked` does the same for questions to
+     * our name server, which a firewall would drop that lets in only what it knows. `post` keeps addresses as they are
+     * where Docker would hide them behind the node's.
+     */
+    private static final String RULES = """
+             chain source { type filter hook prerouting priority -150;
+              ct state established,related accept
+              iifname { "lo", $loop_device } accept
+              ip saddr @nets iifname . ip saddr != @from drop
+              ip saddr $mesh_range iifname . ip saddr != @from drop; }
+             chain pre { type nat hook prerouting priority -110;
+              ip saddr . ip daddr @same ip daddr vmap @services
+              ip saddr @nets ip daddr $second_server goto names
+              ip saddr @attached ip daddr @gateways meta l4proto { tcp, udp } th dport 53 goto own_names
+              ip saddr @attached ip daddr != @nets meta l4proto { tcp, udp } th dport 53 goto own_names; }
+             chain own_names { dnat to $own_address; }
+             chain out { type nat hook output priority -110;
+              ip daddr vmap @services; }
+             chain refuse { meta l4proto tcp reject with tcp reset
+              reject; }
+             chain asked { type filter hook input priority mangle;
+              ip saddr @nets ip daddr $own_address meta l4proto { tcp, udp } th dport 53 meta mark set meta mark | $own_mark; }
+             chain unserved { type filter hook output priority -90;
+              ip daddr @virtual goto refuse; }
+             chain allow { meta mark set meta mark | $own_mark accept; }
+             chain guard { type filter hook forward priority -10;
+              ip saddr != @nets ip daddr != @nets accept
+              oifname $mesh_device tcp flags syn tcp option maxseg size set rt mtu
+              ip daddr @virtual goto refuse
+              ip saddr . ip daddr @same goto allow
+              iifname $mesh_device ip saddr $mesh_range goto allow
+              oifname $mesh_device ip daddr $mesh_range ct state established,related goto allow
+              ip saddr @nets ip daddr $mesh_range meta l4proto { tcp, udp } th dport 53 goto allow
+              ct state established,related accept
+              ip saddr @internal goto refuse
+              ct status dnat ct original ip daddr != @nets accept
+              ip daddr @nets goto refuse; }
+             chain post { type nat hook postrouting priority 90;
+              ip saddr . ip daddr @self masquerade
+              ip saddr . ip daddr @same snat to ip saddr
+              ip saddr @nets ip daddr $mesh_range snat to ip saddr
+              ct status dnat oifname $mesh_device masquerade; }
+            """;
+
+    /** One with something of each kind, by which a machine can be tried. */
+    static OverlayFirewall example() {
+        AddressRange mesh = new AddressRange(0x0A7FF000, 20);
+        SubnetLayout network = new SubnetLayout(new AddressRange(0x0A400000, 18));
+        Bridge bridge = new Bridge("example", "example", "mure-example", network, 1, true, true, OptionalInt.empty());
+        VirtualIps services = new VirtualIps(Map.of(network.virtualIps().address(1),
+                List.of(network.ofNode(1).address(2), network.ofNode(2).address(2))));
+        return new OverlayFirewall(NodeNetworks.MESH_INTERFACE, mesh, mesh.address(1), mesh.address(9),
+                List.of(mesh.address(2), mesh.address(3)), List.of(network), List.of(bridge), services);
+    }
+
+    String text() {
+        return """
+                define mesh_device = "%s"
+                define mesh_range = %s
+                define own_address = %s
+                define second_server = %s
+                define own_mark = %s
+                define loop_device = "%s"
+                table ip mure
+                delete table ip mure
+                table ip mure {
+                %s%s%s}
+                """.formatted(meshDevice, mesh, address, second, MarkRule.MARK, HairpinLink.DEVICE, sets(), services(),
+                RULES);
+    }
+
+    private String sets() {
+        Stream<String> ways = Stream.concat(Stream.of(quoted(meshDevice) + " . " + mesh),
+                Stream.concat(networks.stream().map(network -> quoted(meshDevice) + " . " + network.range()),
+                        bridges.stream().map(bridge -> quoted(bridge.device()) + " . " + bridge.own())));
+        return set("nets", "ipv4_addr", true, networks.stream().map(network -> network.range().toString()))
+                + set("virtual", "ipv4_addr", true, networks.stream().map(network -> network.virtualIps().toString()))
+                + set("internal", "ipv4_addr", true, ranges(Bridge::internal, Bridge::range))
+                + set("attached", "ipv4_addr", true, ranges(Bridge::attachable, Bridge::given))
+                + set("gateways", "ipv4_addr", false, bridges.stream().filter(Bridge::attachable).map(Bridge::gateway))
+                + set("same", "ipv4_addr . ipv4_addr", true,
+                        networks.stream().map(network -> network.range() + " . " + network.range()))
+                + set("from", "ifname . ipv4_addr", true, ways)
+                + set("self", "ipv4_addr . ipv4_addr", false, own().map(task -> task + " . " + task));
+    }
+
+    private Stream<String> ranges(Function<Bridge, Boolean> which, Function<Bridge, AddressRange> range) {
+        return bridges.stream().filter(which::apply).map(bridge -> range.apply(bridge).toString());
+    }
+
+    /** Tasks of this node that a virtual IP can lead back to. */
+    private Stream<String> own() {
+        return virtual.targets().stream()
+                .filter(task -> AddressRange.parse(task)
+                        .filter(one -> bridges.stream().anyMatch(bridge -> bridge.own().contains(one)))
+                        .isPresent())
+                .sorted();
+    }
+
+    private static String set(String name, String type, boolean interval, Stream<String> elements) {
+        return " set " + name + " { type " + type + ";" + (interval ? " flags interval;" : "")
+                + elements(elements.toList()) + " }\n";
+    }
+
+    private static String elements(List<String> all) {
+        return all.isEmpty() ? "" : " elements = { " + String.join(", ", all) + " };";
+    }
+
+    /** A chain for each virtual IP, in which its tasks take turns. */
+    private String services() {
+        List<String> chains = new ArrayList<>();
+        List<String> places = new ArrayList<>();
+        for (Map.Entry<String, List<String>> service : virtual.byAddress().entrySet()) {
+            String chain = "to_" + service.getKey().replace('.', '_');
+            chains.add(" chain " + chain + " { "
+                    + (service.getValue().isEmpty() ? "drop" : "dnat to " + turns(service.getValue()))
+                    + "; }\n");
+            places.add(service.getKey() + " : goto " + chain);
+        }
+        chains.add(" chain names { dnat to " + turns(others.isEmpty() ? List.of(address) : others) + "; }\n");
+        return String.join("", chains) + " map services { type ipv4_addr : verdict;" + elements(places) + " }\n";
+    }
+
+    /** Another one each time. */
+    static String turns(List<String> all) {
+        return all.size() == 1
+                ? all.getFirst()
+                : "numgen inc mod " + all.size() + " map { " + IntStream.range(0, all.size())
+                        .mapToObj(i -> i + " : " + all.get(i))
+                        .collect(Collectors.joining(", ")) + " }";
+    }
+
+    private static String quoted(String device) {
+        return '"' + device + '"';
+    }
+}

@@ -1,0 +1,181 @@
+package dev.mure.agent.runtime.docker;
+
+import com.github.dockerjava.api.command.CreateContainerCmd;
+import com.github.dockerjava.api.model.ExposedPort;
+import com.github.dockerjava.api.model.HealthCheck;
+import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.InternetProtocol;
+import com.github.dockerjava.api.model.LogConfig;
+import com.github.dockerjava.api.model.Ports;
+import com.google.protobuf.Duration;
+import dev.mure.agent.runtime.ContainerRequest;
+import dev.mure.agent.runtime.NodeScope;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.HealthConfig;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.Resources;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Says to the engine what a task asks for. What is not said is left to image and engine. */
+final class ContainerCreateRequest {
+
+    /** The fields that are said here. */
+    static final Set<String> HONOURED = Set.of("container.image", "container.labels", "container.command",
+            "container.args", "container.hostname", "container.env", "container.dir", "container.user",
+            "container.groups", "container.init", "container.stop_signal", "container.tty", "container.read_only",
+            "container.stop_grace_period", "container.health", "container.secrets", "container.configs",
+            "container.mounts", "container.hosts", "container.dns", "container.sysctls", "container.capability_add",
+            "container.capability_drop", "container.ulimits", "container.oom_score_adj", "log_driver",
+            "resources.limits.nano_cpus", "resources.limits.memory_bytes", "resources.limits.pids",
+            "resources.swap_bytes", "resources.memory_swappiness");
+
+    private static final long UNLIMITED = -1;
+
+    private ContainerCreateRequest() {}
+
+    /**
+     * Fills it in.
+     *
+     * @param bounds
+     *            with which its output does not fill the disk; empty where the engine sees to that
+     * @param rootless
+     *            whether the engine is: then this machine reaches the container only at ports that are published for itself
+     */
+    static CreateContainerCmd fill(CreateContainerCmd create, NodeScope scope, ContainerRequest request,
+            Optional<LogConfig> bounds, boolean rootless) {
+        create.withName(request.name()).withLabels(ContainerLabels.of(scope, request));
+        describeProcess(create, request.spec());
+        if (request.spec().hasHealth()) {
+            create.withHealthcheck(health(request.spec().getHealth()));
+        }
+        ExtendedHostConfig host = host(request.task());
+        Ports ports = bindings(request, rootless);
+        if (!ports.getBindings().isEmpty()) {
+            create.withExposedPorts(List.copyOf(ports.getBindings().keySet()));
+            host.withPortBindings(ports);
+        }
+        host.logTo(request.task().getLogDriver(), bounds);
+        ContainerNetworks.describe(create, host, request);
+        return create.withHostConfig(host);
+    }
+
+    /** The engine counts in seconds: never less than was asked for. */
+    static int wholeSeconds(java.time.Duration grace) {
+        return Math.toIntExact(grace.plusSeconds(1).minusNanos(1).toSeconds());
+    }
+
+    private static void describeProcess(CreateContainerCmd create, ContainerSpec spec) {
+        if (spec.getCommandCount() > 0) {
+            create.withEntrypoint(spec.getCommandList());
+        }
+        if (spec.getArgsCount() > 0) {
+            create.withCmd(spec.getArgsList());
+        }
+        if (spec.getEnvCount() > 0) {
+            create.withEnv(spec.getEnvList());
+        }
+        if (!spec.getDir().isEmpty()) {
+            create.withWorkingDir(spec.getDir());
+        }
+        if (!spec.getUser().isEmpty()) {
+            create.withUser(spec.getUser());
+        }
+        if (!spec.getHostname().isEmpty()) {
+            create.withHostName(spec.getHostname());
+        }
+        if (spec.getTty()) {
+            create.withTty(true);
+        }
+        if (!spec.getStopSignal().isEmpty()) {
+            create.withStopSignal(spec.getStopSignal());
+        }
+        if (spec.hasStopGracePeriod()) {
+            // For whoever stops it by hand; we say it with each stop.
+            create.withStopTimeout(wholeSeconds(java.time.Duration.ofSeconds(spec.getStopGracePeriod().getSeconds(),
+                    spec.getStopGracePeriod().getNanos())));
+        }
+    }
+
+    /** The engine puts the image's in for whatever is 0 or empty. One without start intervals (API before 1.44) ignores them. */
+    private static HealthCheck health(HealthConfig config) {
+        HealthCheck check = new HealthCheck()
+                .withInterval(nanos(config.getInterval()))
+                .withTimeout(nanos(config.getTimeout()))
+                .withRetries(config.getRetries())
+                .withStartPeriod(nanos(config.getStartPeriod()))
+                .withStartInterval(nanos(config.getStartInterval()));
+        return config.getTestCount() > 0 ? check.withTest(config.getTestList()) : check;
+    }
+
+    private static ExtendedHostConfig host(TaskSpec task) {
+        ExtendedHostConfig host = new ExtendedHostConfig();
+        host.add(task.getContainer());
+        limit(host, task.getResources());
+        if (task.getContainer().getReadOnly()) {
+            host.withReadonlyRootfs(true);
+        }
+        if (task.getContainer().getInit()) {
+            host.withInit(true);
+        }
+        if (task.getContainer().getGroupsCount() > 0) {
+            host.withGroupAdd(task.getContainer().getGroupsList());
+        }
+        if (task.getContainer().getMountsCount() > 0) {
+            host.withMounts(EngineMounts.of(task.getContainer()));
+        }
+        return host;
+    }
+
+    private static void limit(HostConfig host, Resources resources) {
+        long memory = resources.getLimits().getMemoryBytes();
+        long reserved = resources.getReservations().getMemoryBytes();
+        if (resources.getLimits().getNanoCpus() > 0) {
+            host.withNanoCPUs(resources.getLimits().getNanoCpus());
+        }
+        if (memory > 0) {
+            host.withMemory(memory);
+        }
+        if (reserved > 0) {
+            // What the kernel leaves it when the machine's memory gets short. Engines refuse more than the limit.
+            host.withMemoryReservation(memory > 0 ? Math.min(reserved, memory) : reserved);
+        }
+        if (resources.getLimits().getPids() > 0) {
+            host.withPidsLimit(resources.getLimits().getPids());
+        }
+        if (resources.hasSwapBytes() && memory > 0) {
+            // The engine counts memory and swap together.
+            host.withMemorySwap(resources.getSwapBytes() < 0 ? UNLIMITED : memory + resources.getSwapBytes());
+        }
+        if (resources.hasMemorySwappiness()) {
+            host.withMemorySwappiness(resources.getMemorySwappiness());
+        }
+    }
+
+    private static Ports bindings(ContainerRequest request, boolean rootless) {
+        Ports bindings = new Ports();
+        for (PortConfig port : request.task().getPortsList()) {
+            bindings.bind(exposed(port.getProtocol(), port.getTargetPort()), port.getPublishedPort() == 0
+                    ? Ports.Binding.empty()
+                    : Ports.Binding.bindPort(port.getPublishedPort()));
+        }
+        if (rootless) {
+            request.endpointPorts().stream()
+                    .map(port -> exposed(port.getProtocol(), port.getTargetPort()))
+                    .distinct()
+                    .forEach(port -> bindings.bind(port, Ports.Binding.bindIp(ContainerInspection.ITSELF)));
+        }
+        return bindings;
+    }
+
+    private static ExposedPort exposed(PortConfig.Protocol protocol, int port) {
+        return new ExposedPort(port,
+                protocol == PortConfig.Protocol.UDP ? InternetProtocol.UDP : InternetProtocol.TCP);
+    }
+
+    private static long nanos(Duration duration) {
+        return java.time.Duration.ofSeconds(duration.getSeconds(), duration.getNanos()).toNanos();
+    }
+}

@@ -1,0 +1,175 @@
+package dev.mure.agent.runtime.docker;
+
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.ContainerNetwork;
+import com.github.dockerjava.api.model.ExposedPort;
+import com.github.dockerjava.api.model.InternetProtocol;
+import com.github.dockerjava.api.model.Ports;
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.docker.images.ImageJson;
+import dev.mure.node.registry.ImageName;
+import dev.mure.v1.PortConfig;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What an engine's answer about a container means.
+ *
+ * @param ports
+ *            those that anybody reaches on the engine's machine
+ * @param ownPorts
+ *            those that only this machine itself does
+ * @param image
+ *            the reference that it was made from
+ * @param finishedAt
+ *            when it ended, if it has
+ * @param address
+ *            its own in a network of the engine's machine, while it runs in one
+ * @param begins
+ *            whether a program without a health check has still to begin with its work
+ */
+record ContainerInspection(ContainerState state, EngineHealthStatus checked, List<PortConfig> ports, List<PortConfig> ownPorts,
+        ImageName image, List<String> imageVolumes, Optional<Instant> finishedAt, Optional<String> address,
+        boolean begins) {
+
+    private static final int KILLED = 128 + 9;
+    static final String ITSELF = "127.0.0.1";
+
+    /**
+     * Reads it.
+     *
+     * @param rootless
+     *            whether the engine is: then its ports at 127.0.0.1 are {@link ContainerCreateRequest}'s
+     */
+    static ContainerInspection of(InspectContainerResponse answer, boolean begins, boolean rootless) {
+        ContainerState state = state(answer.getState());
+        return new ContainerInspection(state, begins ? EngineHealthStatus.BEGINNING : EngineHealthStatus.of(answer),
+                state instanceof ContainerState.Running
+                        ? ports(answer, binding -> !rootless || !isAtLoopback(binding))
+                        : List.of(),
+                state instanceof ContainerState.Running
+                        ? ports(answer, binding -> rootless && isAtLoopback(binding))
+                        : List.of(),
+                ImageName.parse(Objects.requireNonNullElse(answer.getConfig().getImage(), "")),
+                ImageJson.volumes(Objects.requireNonNullElse(answer.getConfig().getVolumes(), Map.<String, Object>of())
+                        .keySet()),
+                state instanceof ContainerState.Exited
+                        ? Optional.ofNullable(answer.getState().getFinishedAt()).map(Instant::parse)
+                        : Optional.empty(),
+                state instanceof ContainerState.Running ? address(answer) : Optional.empty(), begins);
+    }
+
+    /** The same container, which ended with the engine. */
+    ContainerInspection endedWithEngine() {
+        return new ContainerInspection(new ContainerState.Lost("ended when the container engine was restarted"), checked, ports,
+                ownPorts, image, imageVolumes, finishedAt, address, false);
+    }
+
+    ExistingContainer held(ContainerRef container) {
+        return new ExistingContainer(container, state, health(), image.digest(), ports, imageVolumes);
+    }
+
+    /** As far as it is certain: what runs is to be stopped only for its own fault. */
+    ContainerHealth health() {
+        return isRunning() && !checked.isCertain(Instant.MAX) ? new ContainerHealth.Starting() : checked.said();
+    }
+
+    boolean isRunning() {
+        return state instanceof ContainerState.Running;
+    }
+
+    boolean isOnNodesNetwork() {
+        return address.filter(ITSELF::equals).isPresent();
+    }
+
+    private static ContainerState state(InspectContainerResponse.ContainerState state) {
+        return switch (Objects.requireNonNullElse(state.getStatus(), "")) {
+            case "created" -> new ContainerState.Created();
+            case "running", "paused", "restarting" ->
+                    new ContainerState.Running(Objects.requireNonNullElse(state.getPidLong(), 0L));
+            default -> {
+                int code = Math.toIntExact(Objects.requireNonNullElse(state.getExitCodeLong(), 0L));
+                yield new ContainerState.Exited(code, cause(code, state));
+            }
+        };
+    }
+
+    /** The engine notes that some process was killed for its memory, which may have been a helper long before the end. */
+    private static String cause(int code, InspectContainerResponse.ContainerState state) {
+        String error = Objects.requireNonNullElse(state.getError(), "");
+        if (!Boolean.TRUE.equals(state.getOOMKilled())) {
+            return error;
+        }
+        return code == KILLED
+                ? "out of memory"
+                : Stream.of(error, "one of its processes was killed for want of memory")
+                        .filter(text -> !text.isEmpty())
+                        .collect(Collectors.joining("; "));
+    }
+
+    private static Optional<String> address(InspectContainerResponse answer) {
+        Map<String, ContainerNetwork> networks = answer.getNetworkSettings().getNetworks();
+        if (networks.containsKey(ContainerNetworks.NODES_OWN)) {
+            return Optional.of(ITSELF);
+        }
+        return networks.values().stream()
+                .flatMap(network -> Stream.of(network.getIpAddress(), network.getGlobalIPv6Address()))
+                .filter(address -> address != null && !address.isEmpty())
+                .findFirst();
+    }
+
+    /** Where this machine, and nobody else, reaches a port of the container. */
+    Optional<InetSocketAddress> ownPort(PortConfig.Protocol protocol, int target) {
+        return ownPorts.stream()
+                .filter(port -> port.getTargetPort() == target
+                        && (port.getProtocol() == PortConfig.Protocol.UDP) == (protocol == PortConfig.Protocol.UDP))
+                .map(port -> new InetSocketAddress(InetAddress.getLoopbackAddress(), port.getPublishedPort()))
+                .findFirst();
+    }
+
+    private static List<PortConfig> ports(InspectContainerResponse answer, Predicate<Ports.Binding> which) {
+        return answer.getNetworkSettings().getPorts().getBindings().entrySet().stream()
+                .flatMap(entry -> published(entry, which))
+                .distinct()
+                .sorted(Comparator.comparing(PortConfig::getProtocol).thenComparingInt(PortConfig::getTargetPort)
+                        .thenComparingInt(PortConfig::getPublishedPort))
+                .toList();
+    }
+
+    /** Each is listed once per kind of IP address, for which the engine may have chosen two ports: that of IPv4 counts. */
+    private static Stream<PortConfig> published(Map.Entry<ExposedPort, Ports.Binding[]> entry,
+            Predicate<Ports.Binding> which) {
+        List<Ports.Binding> bindings = Stream.of(Objects.requireNonNullElse(entry.getValue(), new Ports.Binding[0]))
+                .filter(which)
+                .toList();
+        List<Ports.Binding> overIpv4 = bindings.stream().filter(binding -> !isIpv6(binding)).toList();
+        return (overIpv4.isEmpty() ? bindings : overIpv4).stream().map(binding -> PortConfig.newBuilder()
+                .setProtocol(entry.getKey().getProtocol() == InternetProtocol.UDP
+                        ? PortConfig.Protocol.UDP
+                        : PortConfig.Protocol.TCP)
+                .setTargetPort(entry.getKey().getPort())
+                .setPublishedPort(Integer.parseInt(binding.getHostPortSpec()))
+                .setMode(PortConfig.PublishMode.HOST)
+                .build());
+    }
+
+    private static boolean isAtLoopback(Ports.Binding binding) {
+        return ITSELF.equals(binding.getHostIp());
+    }
+
+    private static boolean isIpv6(Ports.Binding binding) {
+        return binding.getHostIp() != null && binding.getHostIp().contains(":");
+    }
+}

@@ -1,0 +1,239 @@
+package dev.mure.agent.runtime.docker;
+
+import com.google.protobuf.ByteString;
+import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.FailedCommand;
+import dev.mure.agent.runtime.docker.engine.ApiVersion;
+import dev.mure.agent.runtime.docker.engine.EngineConnection;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.v1.TaskCommand;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import dev.mure.v1.TerminalSize;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A command in a container. Its input and output go over a connection of its own, since the library can't tell a command that there is no
+ * more input.
+ */
+final class DockerExec implements RunningCommand {
+
+    private static final Logger log = LoggerFactory.getLogger(DockerExec.class);
+
+    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
+    private static final int MAX_HEAD_BYTES = 16 << 10;
+    private static final int PART_BYTES = 1 << 15;
+    private static final int FRAME_HEADER_BYTES = 8;
+    private static final int ERROR_OUTPUT = 2;
+    private static final int KILLED = 137;
+    /** With that the engine begins to say why it can't start a command, in place of the command's output. */
+    private static final ByteString UNSTARTED = ByteString.copyFromUtf8("OCI runtime exec failed: ");
+
+    private final EngineConnection engine;
+    private final String id;
+    private final boolean terminal;
+    private final SocketChannel channel;
+    private final ByteBuffer received = ByteBuffer.allocate(PART_BYTES).flip();
+    /** Of the frame that is being read. */
+    private int left;
+    private boolean error;
+    private Optional<String> refusal = Optional.empty();
+
+    private DockerExec(EngineConnection engine, String id, boolean terminal, SocketChannel channel) {
+        this.engine = engine;
+        this.id = id;
+        this.terminal = terminal;
+        this.channel = channel;
+    }
+
+    /**
+     * Starts what the engine knows already.
+     *
+     * @param id
+     *            the engine's for the command
+     */
+    static DockerExec start(EngineConnection engine, String address, String id, TaskCommand command)
+            throws Refused, ContainerRuntimeException, InterruptedException {
+        Optional<ApiVersion> version = engine.call("version", ASK_LIMIT, _ -> engine.version());
+        TerminalSize size = command.getTerminal();
+        boolean sized = size.getRows() > 0 && InitialTerminalSize.isKnownTo(version);
+        try {
+            SocketChannel channel = connect(address);
+            DockerExec started = new DockerExec(engine, id, command.hasTerminal(), channel);
+            try {
+                started.upgrade(version.map(spoken -> "/v" + spoken).orElse("") + "/exec/" + id + "/start",
+                        "{\"Detach\":false,\"Tty\":" + command.hasTerminal()
+                                + (sized
+                                        ? ",\"ConsoleSize\":[" + size.getRows() + "," + size.getColumns() + "]"
+                                        : "")
+                                + "}");
+                if (size.getRows() > 0 && !sized) {
+                    started.resize(size);
+                }
+                return started;
+            } catch (IOException | Refused | RuntimeException e) {
+                channel.close();
+                throw e;
+            }
+        } catch (IOException e) {
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
+                    "container engine at " + address + " does not answer (exec): " + e.getMessage(), e);
+        }
+    }
+
+    private static SocketChannel connect(String address) throws IOException {
+        if (address.startsWith("unix:")) {
+            SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+            channel.connect(UnixDomainSocketAddress.of(URI.create(address).getPath()));
+            return channel;
+        }
+        URI uri = URI.create(address);
+        return SocketChannel.open(new InetSocketAddress(uri.getHost(), uri.getPort()));
+    }
+
+    private void upgrade(String path, String body) throws IOException, Refused {
+        write(ByteBuffer.wrap(("POST " + path + " HTTP/1.1\r\nHost: docker\r\nContent-Type: application/json\r\n"
+                + "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
+                .getBytes(StandardCharsets.US_ASCII)));
+        StringBuilder head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n") < 0) {
+            if (head.length() > MAX_HEAD_BYTES || !hasReceived()) {
+                throw new IOException("its answer is not HTTP");
+            }
+            head.append((char) (received.get() & 0xff));
+        }
+        int status = Integer.parseInt(head.substring("HTTP/1.1 ".length(), "HTTP/1.1 ".length() + 3));
+        if (status != 101 && status != 200) {
+            StringBuilder reason = new StringBuilder();
+            while (received.hasRemaining()) {
+                reason.append((char) (received.get() & 0xff));
+            }
+            throw EngineConnection.refused(status, reason.toString());
+        }
+    }
+
+    @Override
+    public TaskOutput read() throws IOException, ContainerRuntimeException, InterruptedException {
+        if ((!terminal && left == 0 && !nextFrame()) || !hasReceived()) {
+            return exit();
+        }
+        byte[] data = new byte[terminal ? received.remaining() : Math.min(left, received.remaining())];
+        received.get(data);
+        left -= terminal ? 0 : data.length;
+        ByteString part = ByteString.copyFrom(data);
+        if (part.startsWith(UNSTARTED)) {
+            refusal = Optional.of(part.toStringUtf8());
+        }
+        return error
+                ? TaskOutput.newBuilder().setErrorData(part).build()
+                : TaskOutput.newBuilder().setData(part).build();
+    }
+
+    private boolean nextFrame() throws IOException {
+        byte[] header = new byte[FRAME_HEADER_BYTES];
+        while (left == 0) {
+            for (int i = 0; i < header.length; i++) {
+                if (!hasReceived()) {
+                    return false;
+                }
+                header[i] = received.get();
+            }
+            error = header[0] == ERROR_OUTPUT;
+            left = ByteBuffer.wrap(header).getInt(4);
+        }
+        return true;
+    }
+
+    private boolean hasReceived() throws IOException {
+        while (!received.hasRemaining()) {
+            received.clear();
+            int count = channel.read(received);
+            received.flip();
+            if (count < 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The connection ends with the command; but the engine may note its end a moment later. */
+    private TaskOutput exit() throws ContainerRuntimeException, InterruptedException {
+        Inspected now = inspect();
+        for (int looks = 0; now.running() && looks < 100; looks++) {
+            Thread.sleep(20);
+            now = inspect();
+        }
+        if (now.running()) {
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
+                    "the command closed its output and goes on: its exit code is not known");
+        }
+        // Older engines say of all such commands that they can't be run, also where there is none.
+        return TaskOutput.newBuilder()
+                .setExitCode(refusal.isPresent() && now.exitCode() == FailedCommand.NOT_RUNNABLE
+                        ? FailedCommand.exitCode(refusal.get())
+                        : now.exitCode())
+                .build();
+    }
+
+    private record Inspected(boolean running, int exitCode) {}
+
+    private Inspected inspect() throws ContainerRuntimeException, InterruptedException {
+        try {
+            return engine.call("inspect exec", ASK_LIMIT, docker -> {
+                var found = docker.inspectExecCmd(id).exec();
+                return new Inspected(Boolean.TRUE.equals(found.isRunning()),
+                        Objects.requireNonNullElse(found.getExitCodeLong(), 0L).intValue());
+            });
+        } catch (Refused e) {
+            // The container is gone, and the command with it.
+            return new Inspected(false, KILLED);
+        }
+    }
+
+    @Override
+    public void write(TaskInput input) throws IOException, ContainerRuntimeException, InterruptedException {
+        switch (input.getKindCase()) {
+            case DATA -> write(input.getData().asReadOnlyByteBuffer());
+            case END -> channel.shutdownOutput();
+            case SIZE -> resize(input.getSize());
+            case KIND_NOT_SET -> log.debug("An input of a later version");
+        }
+    }
+
+    private void write(ByteBuffer data) throws IOException {
+        while (data.hasRemaining()) {
+            channel.write(data);
+        }
+    }
+
+    private void resize(TerminalSize size) throws ContainerRuntimeException, InterruptedException {
+        try {
+            engine.run("resize exec", ASK_LIMIT,
+                    docker -> docker.resizeExecCmd(id).withSize(size.getRows(), size.getColumns()).exec());
+        } catch (Refused e) {
+            log.debug("The terminal keeps its size: {}", e.reason());
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            channel.close();
+        } catch (IOException e) {
+            log.debug("Closing the connection of a command failed", e);
+        }
+    }
+}

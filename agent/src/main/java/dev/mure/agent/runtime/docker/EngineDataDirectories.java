@@ -1,0 +1,50 @@
+package dev.mure.agent.runtime.docker;
+
+import com.github.dockerjava.api.model.Info;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Where an engine of this machine has its data: below its own root, and with containerd's image store also below containerd's. */
+final class EngineDataDirectories {
+
+    private static final String CONTAINERDS_STORE = "io.containerd.snapshotter.v1";
+    /** An engine that starts a containerd of its own writes this beside its socket. */
+    private static final String OWN_CONFIG = "containerd.toml";
+    private static final Path CONFIG = Path.of("/etc/containerd/config.toml");
+    private static final Pattern ROOT = Pattern.compile("(?m)^\\s*root\\s*=\\s*[\"']([^\"']+)[\"']");
+    private static final Path DEFAULT_ROOT = Path.of("/var/lib/containerd");
+
+    private EngineDataDirectories() {}
+
+    /** Those that this process sees. */
+    static List<Path> directories(Info engine) {
+        List<Path> directories = new ArrayList<>();
+        Optional.ofNullable(engine.getDockerRootDir()).map(Path::of).ifPresent(directories::add);
+        if (Objects.requireNonNullElse(engine.getDriverStatuses(), List.<List<String>>of()).stream()
+                .anyMatch(status -> status.contains(CONTAINERDS_STORE))) {
+            directories.add(containerdsRoot(engine));
+        }
+        return directories.stream().filter(Files::isDirectory).toList();
+    }
+
+    private static Path containerdsRoot(Info engine) {
+        Path config = engine.getRawValues().get("Containerd") instanceof Map<?, ?> containerd
+                && containerd.get("Address") instanceof String address
+                        ? Path.of(address).resolveSibling(OWN_CONFIG)
+                        : CONFIG;
+        try {
+            Matcher root = ROOT.matcher(Files.readString(Files.exists(config) ? config : CONFIG));
+            return root.find() ? Path.of(root.group(1)) : DEFAULT_ROOT;
+        } catch (IOException e) {
+            return DEFAULT_ROOT; // Without a file all is as by default.
+        }
+    }
+}

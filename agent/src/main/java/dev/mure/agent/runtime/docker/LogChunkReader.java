@@ -1,0 +1,141 @@
+package dev.mure.agent.runtime.docker;
+
+import com.google.protobuf.ByteString;
+import dev.mure.agent.runtime.LogCursor;
+import dev.mure.v1.Label;
+import dev.mure.v1.LogLine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A log as the engine sends it with times and details: frames of stream number, length and piece. The log of a container with a terminal
+ * has lines without frames.
+ */
+final class LogChunkReader {
+
+    private static final int HEADER_BYTES = 8;
+    private static final int ERROR_OUTPUT = 2;
+    /** At which the engine cuts lines. */
+    private static final int CUT_BYTES = 16 << 10;
+    /** With what stands before its text. */
+    private static final int MAX_PIECE_BYTES = 1 << 20;
+
+    private final PushbackInputStream in;
+    private boolean known;
+    private boolean framed;
+
+    LogChunkReader(InputStream in) {
+        this.in = new PushbackInputStream(in, HEADER_BYTES);
+    }
+
+    /** The next piece; empty at the end of the log. */
+    Optional<LogLine> next() throws IOException {
+        if (!known) {
+            byte[] header = in.readNBytes(HEADER_BYTES);
+            if (header.length == 0) {
+                return Optional.empty();
+            }
+            in.unread(header);
+            framed = LogFrameDecoder.isStream(header);
+            known = true;
+        }
+        return framed ? frame() : line();
+    }
+
+    /** Whether something more can be read without a wait. */
+    boolean hasMore() throws IOException {
+        return in.available() > 0;
+    }
+
+    private Optional<LogLine> frame() throws IOException {
+        byte[] header = in.readNBytes(HEADER_BYTES);
+        if (header.length < HEADER_BYTES || LogFrameDecoder.isEngines(header)) {
+            return Optional.empty();
+        }
+        int length = new DataInputStream(new ByteArrayInputStream(header, 4, 4)).readInt();
+        if (length < 0 || length > MAX_PIECE_BYTES) {
+            throw new IOException("the engine's log has a piece of " + Integer.toUnsignedLong(length) + " bytes");
+        }
+        byte[] piece = in.readNBytes(length);
+        if (piece.length < length) {
+            throw new EOFException("the engine's log broke off");
+        }
+        return Optional.of(parse(piece, piece.length, header[0] == ERROR_OUTPUT));
+    }
+
+    /** Behind a piece without an end the next one begins at once. */
+    private Optional<LogLine> line() throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        int blanks = 0;
+        int text = 0;
+        for (int next = in.read(); next >= 0; next = in.read()) {
+            line.write(next);
+            text += blanks < 2 ? 0 : 1;
+            blanks += next == ' ' ? 1 : 0;
+            if (next == '\n' || text == CUT_BYTES || line.size() == MAX_PIECE_BYTES) {
+                break;
+            }
+        }
+        return line.size() == 0
+                ? Optional.empty()
+                : Optional.of(parse(line.toByteArray(), line.size(), false));
+    }
+
+    /** `TIME DETAILS TEXT`, the details without blanks and often empty. */
+    private static LogLine parse(byte[] piece, int length, boolean error) throws IOException {
+        int time = indexOf(piece, 0);
+        int details = indexOf(piece, time + 1);
+        if (time < 0 || details < 0) {
+            throw new IOException("the engine's log has a piece without a time");
+        }
+        try {
+            return LogLine.newBuilder()
+                    .setAt(LogCursor.timestamp(
+                            Instant.parse(new String(piece, 0, time, StandardCharsets.US_ASCII))))
+                    .addAllDetails(details(new String(piece, time + 1, details - time - 1, StandardCharsets.UTF_8)))
+                    .setErrorOutput(error)
+                    .setText(ByteString.copyFrom(piece, details + 1, length - details - 1))
+                    .build();
+        } catch (DateTimeException e) {
+            throw new IOException("the engine's log has a piece without a time", e);
+        }
+    }
+
+    private static int indexOf(byte[] piece, int from) {
+        for (int i = from; i < piece.length; i++) {
+            if (piece[i] == ' ') {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    /** `KEY=VALUE,…`, each escaped as in an address. */
+    private static List<Label> details(String text) {
+        List<Label> details = new ArrayList<>();
+        for (String pair : text.isEmpty() ? new String[0] : text.split(",")) {
+            int equals = pair.indexOf('=');
+            details.add(Label.newBuilder()
+                    .setKey(unescaped(equals < 0 ? pair : pair.substring(0, equals)))
+                    .setValue(equals < 0 ? "" : unescaped(pair.substring(equals + 1)))
+                    .build());
+        }
+        return details;
+    }
+
+    private static String unescaped(String text) {
+        return URLDecoder.decode(text, StandardCharsets.UTF_8);
+    }
+}

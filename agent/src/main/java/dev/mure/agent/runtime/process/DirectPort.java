@@ -1,0 +1,21 @@
+package dev.mure.agent.runtime.process;
+
+import dev.mure.v1.PortConfig;
+
+/** A port that the task's own program listens on: nothing stands between it and the node. */
+record DirectPort(boolean udp, int target, int published) {
+
+    static DirectPort of(PortConfig port) {
+        return new DirectPort(port.getProtocol() == PortConfig.Protocol.UDP, port.getTargetPort(),
+                port.getPublishedPort());
+    }
+
+    PortConfig config() {
+        return PortConfig.newBuilder()
+                .setProtocol(udp ? PortConfig.Protocol.UDP : PortConfig.Protocol.TCP)
+                .setTargetPort(target)
+                .setPublishedPort(published)
+                .setMode(PortConfig.PublishMode.HOST)
+                .build();
+    }
+}

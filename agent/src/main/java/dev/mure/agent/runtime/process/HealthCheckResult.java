@@ -1,0 +1,4 @@
+package dev.mure.agent.runtime.process;
+
+/** What one health check said. */
+record HealthCheckResult(boolean succeeded, String output) {}

@@ -1,0 +1,233 @@
+package dev.mure.agent.runtime.process;
+
+import com.google.protobuf.ByteString;
+import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.FailedCommand;
+import dev.mure.v1.TaskCommand;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import dev.mure.v1.TerminalSize;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.SynchronousQueue;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A command beside a task that is a process: in the task's environment and folder, as the agent's user. It gets a terminal from the
+ * program `script`.
+ */
+final class ProcessExec implements RunningCommand {
+
+    private static final int PART_BYTES = 1 << 15;
+    private static final String SCRIPT = "/usr/bin/script";
+
+    private static final Logger log = LoggerFactory.getLogger(ProcessExec.class);
+
+    /** Blocks until the task has ended. */
+    @FunctionalInterface
+    interface TaskEnd {
+        void await() throws ContainerRuntimeException, InterruptedException;
+    }
+
+    private final Process process;
+    private final boolean terminal;
+    private final BlockingQueue<TaskOutput> outputs = new SynchronousQueue<>();
+    private final List<Thread> threads;
+
+    private ProcessExec(Process process, boolean terminal, TaskEnd task) {
+        this.process = process;
+        this.terminal = terminal;
+        Thread errors = Thread.ofVirtual().name("exec-errors").start(() -> pass(process.getErrorStream(), true));
+        Thread output = Thread.ofVirtual().name("exec-output").start(() -> {
+            pass(process.getInputStream(), false);
+            end(errors);
+        });
+        threads = List.of(output, errors, Thread.ofVirtual().name("exec-task").start(() -> endWith(task)));
+    }
+
+    /** One that can't be started ends at once and says why. */
+    static RunningCommand start(TaskDirectory directory, List<String> detached, TaskCommand command, TaskEnd task)
+            throws ContainerRuntimeException {
+        try {
+            ProcessPlan plan = directory.plan().orElseThrow(() -> notRunning(directory));
+            long pid = directory.command().filter(ProcessIdentity::isAlive).orElseThrow(() -> notRunning(directory)).pid();
+            return start(plan, environment(pid, command), detached, command, task);
+        } catch (IOException e) {
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "exec failed: " + e.getMessage(), e);
+        }
+    }
+
+    private static RunningCommand start(ProcessPlan plan, Map<String, String> environment, List<String> detached,
+            TaskCommand command, TaskEnd task) {
+        try {
+            List<String> words = new ArrayList<>(detached);
+            words.addAll(words(plan, command));
+            ProcessBuilder builder = new ProcessBuilder(words)
+                    .directory(Path.of(plan.directory()).resolve(command.getDir()).toFile());
+            if (!command.getInput()) {
+                builder.redirectInput(Path.of("/dev/null").toFile());
+            }
+            builder.environment().clear();
+            builder.environment().putAll(environment);
+            return new ProcessExec(builder.start(), command.hasTerminal(), task);
+        } catch (ContainerRuntimeException e) {
+            return new FailedCommand("exec failed: " + e.reason(), command.hasTerminal());
+        } catch (IOException e) {
+            return new FailedCommand("exec failed: " + e.getMessage(), command.hasTerminal());
+        }
+    }
+
+    private static List<String> words(ProcessPlan plan, TaskCommand command) throws ContainerRuntimeException {
+        if (!command.getUser().isEmpty() && !command.getUser().equals(System.getProperty("user.name"))) {
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "user " + command.getUser()
+                    + ": the process runtime runs commands as the agent's own user, "
+                    + System.getProperty("user.name"));
+        }
+        return command.hasTerminal()
+                ? inTerminal(command)
+                : Stream.concat(Stream.of(plan.program(command.getCommandList()).toString()),
+                        command.getCommandList().stream().skip(1)).toList();
+    }
+
+    /** The task's, with the variables that hold secrets, which are written down nowhere; and the command's own. */
+    private static Map<String, String> environment(long pid, TaskCommand command) throws IOException {
+        Map<String, String> environment = new HashMap<>();
+        addAll(environment, List.of(Files
+                .readString(Path.of("/proc", Long.toString(pid), "environ"), StandardCharsets.UTF_8)
+                .split("\0", -1)));
+        if (command.hasTerminal()) {
+            environment.put("TERM", "xterm");
+        }
+        addAll(environment, command.getEnvList());
+        return environment;
+    }
+
+    private static ContainerRuntimeException notRunning(TaskDirectory directory) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
+                "task " + directory.path().getFileName() + " is not running");
+    }
+
+    private static List<String> inTerminal(TaskCommand command) throws ContainerRuntimeException {
+        if (!Files.isExecutable(Path.of(SCRIPT))) {
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
+                    "a terminal for a process needs the program " + SCRIPT + " (package bsdutils): go on without -t");
+        }
+        TerminalSize size = command.getTerminal();
+        StringBuilder line = new StringBuilder();
+        if (size.getRows() > 0) {
+            line.append("stty rows ").append(size.getRows()).append(" cols ").append(size.getColumns()).append("; ");
+        }
+        line.append("exec");
+        command.getCommandList().forEach(word -> line.append(" '").append(word.replace("'", "'\\''")).append('\''));
+        return List.of(SCRIPT, "-qefc", line.toString(), "/dev/null");
+    }
+
+    private static void addAll(Map<String, String> environment, List<String> assignments) {
+        for (String assignment : assignments) {
+            int equals = assignment.indexOf('=');
+            if (equals > 0) {
+                environment.put(assignment.substring(0, equals), assignment.substring(equals + 1));
+            }
+        }
+    }
+
+    private void pass(InputStream from, boolean error) {
+        byte[] part = new byte[PART_BYTES];
+        try {
+            for (int count = from.read(part); count >= 0; count = from.read(part)) {
+                ByteString data = ByteString.copyFrom(part, 0, count);
+                outputs.put(error
+                        ? TaskOutput.newBuilder().setErrorData(data).build()
+                        : TaskOutput.newBuilder().setData(data).build());
+            }
+        } catch (IOException e) {
+            // It ended.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void end(Thread errors) {
+        try {
+            errors.join();
+            outputs.put(TaskOutput.newBuilder().setExitCode(process.waitFor()).build());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public TaskOutput read() throws InterruptedException {
+        return outputs.take();
+    }
+
+    @Override
+    public void write(TaskInput input) throws IOException, InterruptedException {
+        OutputStream in = process.getOutputStream();
+        switch (input.getKindCase()) {
+            case DATA -> {
+                input.getData().writeTo(in);
+                in.flush();
+            }
+            case END -> in.close();
+            case SIZE -> {
+                if (terminal) {
+                    resize(input.getSize());
+                }
+            }
+            case KIND_NOT_SET -> {}
+        }
+    }
+
+    /** The terminal is that of what `script` started. */
+    private void resize(TerminalSize size) throws IOException, InterruptedException {
+        for (ProcessHandle child : process.descendants().toList()) {
+            Path name = Path.of("/proc", Long.toString(child.pid()), "fd", "0");
+            if (Files.exists(name) && Files.readSymbolicLink(name).startsWith("/dev/pts")) {
+                int _ = new ProcessBuilder("stty", "-F", Files.readSymbolicLink(name).toString(), "rows",
+                        Integer.toString(size.getRows()), "cols", Integer.toString(size.getColumns()))
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .start()
+                        .waitFor();
+                return;
+            }
+        }
+    }
+
+    /** A container's end takes along all that runs in it. */
+    private void endWith(TaskEnd task) {
+        try {
+            try {
+                task.await();
+            } catch (ContainerRuntimeException e) {
+                log.debug("Nothing is left of the task", e);
+            }
+            if (process.isAlive()) {
+                Signals.toGroup("KILL", process.pid());
+            }
+        } catch (IOException e) {
+            log.warn("A command outlives its task: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public void close() {
+        threads.forEach(Thread::interrupt);
+        process.destroy();
+    }
+}

@@ -1,0 +1,108 @@
+package dev.mure.agent.runtime.process;
+
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.LogCursor;
+import dev.mure.agent.runtime.LogTail;
+import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.v1.LogLine;
+import dev.mure.v1.LogLines;
+import dev.mure.v1.LogPart;
+import dev.mure.v1.LogPosition;
+import dev.mure.v1.LogRange;
+import dev.mure.v1.TaskCommand;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** What people do with tasks that are processes. */
+record ProcessTaskAccess(ProcessRuntime runtime, List<String> detached) implements TaskAccess {
+
+    /** While somebody follows. */
+    private static final Duration LOOK = Duration.ofMillis(100);
+    private static final int PART_BYTES = 1 << 14;
+
+    @Override
+    public void readLog(ContainerRef container, LogPart part, LogSink sink)
+            throws ContainerRuntimeException, IOException, InterruptedException {
+        LogRange range = part.getRange();
+        TaskLog log = runtime.log(container);
+        boolean runs = look(container, log);
+        Instant now = Instant.now();
+        Instant since =
+                range.hasSince() && !part.hasAfter() ? LogCursor.instant(range.getSince()) : Instant.EPOCH;
+        Optional<LogPosition> from = Optional.empty();
+        if (part.hasAfter()) {
+            from = Optional.of(part.getAfter());
+        } else if (range.hasTail()) {
+            from = beforeLast(log, range.getTail());
+        }
+        LogCursor cursor = LogCursor.at(from, since);
+        TaskLog.Reader reader = log.new Reader();
+        sendNews(reader, cursor, sink);
+        if (!cursor.isThere() && part.getAfter().getNumber() > 0) {
+            // That place was thrown away since: all that is there came later.
+            cursor = LogCursor.at(Optional.empty(), since);
+            reader = log.new Reader();
+            sendNews(reader, cursor, sink);
+        }
+        if (!range.getFollow()) {
+            pass(cursor.rest(), sink);
+        }
+        sink.take(cursor.caughtUp(now));
+        while (range.getFollow() && runs) {
+            Thread.sleep(LOOK);
+            runs = look(container, log);
+            sendNews(reader, cursor, sink);
+        }
+        pass(cursor.rest(), sink);
+    }
+
+    private static void pass(List<LogLine> lines, LogSink sink) throws IOException, InterruptedException {
+        if (!lines.isEmpty()) {
+            sink.take(LogLines.newBuilder().addAllLines(lines).build());
+        }
+    }
+
+    private static Optional<LogPosition> beforeLast(TaskLog log, int lines) throws IOException {
+        LogTail tail = new LogTail(lines);
+        TaskLog.Reader reader = log.new Reader();
+        for (List<LogLine> part = reader.next(PART_BYTES); !part.isEmpty(); part = reader.next(PART_BYTES)) {
+            part.forEach(tail::next);
+        }
+        return tail.place();
+    }
+
+    /** Whether it still runs, or will. */
+    private boolean look(ContainerRef container, TaskLog log) throws IOException, ContainerRuntimeException {
+        ContainerState state = runtime.state(container);
+        boolean over = !(state instanceof ContainerState.Running || state instanceof ContainerState.Created);
+        if (over) {
+            log.finish();
+        } else {
+            log.look();
+        }
+        return !over;
+    }
+
+    private static void sendNews(TaskLog.Reader reader, LogCursor cursor, LogSink sink)
+            throws IOException, InterruptedException {
+        for (List<LogLine> part = reader.next(PART_BYTES); !part.isEmpty(); part = reader.next(PART_BYTES)) {
+            List<LogLine> wanted = part.stream().flatMap(line -> cursor.next(line).stream()).toList();
+            if (!wanted.isEmpty()) {
+                sink.take(LogLines.newBuilder().addAllLines(wanted).build());
+            }
+        }
+    }
+
+    @Override
+    public RunningCommand run(ContainerRef container, TaskCommand command)
+            throws ContainerRuntimeException, InterruptedException {
+        return ProcessExec.start(runtime.directory(container.taskId()), detached, command,
+                () -> runtime.await(container));
+    }
+}

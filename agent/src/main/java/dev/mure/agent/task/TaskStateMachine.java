@@ -1,0 +1,140 @@
+package dev.mure.agent.task;
+
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.task.TaskAction.Action;
+import dev.mure.agent.task.TaskAction.Report;
+import dev.mure.v1.FailureKind;
+import dev.mure.v1.TaskState;
+
+/**
+ * Decides what comes next for a task. Pure and level-triggered: the same facts always give the same step, however they came
+ * about, so that a restarted agent goes on where the last one was killed.
+ *
+ * <p>Rules that hold everywhere: without an order nothing is done; a task that has ended is never started; a container is stopped only on
+ * SHUTDOWN or REMOVE, because it is unhealthy, or because it runs after its task's end; it is removed only on REMOVE. As in Swarm, a task
+ * with a health check is RUNNING only when it is healthy, and one that is unhealthy fails once it has been stopped: as long as its
+ * container runs, nobody may take its place.
+ */
+final class TaskStateMachine {
+
+    private TaskStateMachine() {}
+
+    static TaskAction next(TaskSnapshot facts) {
+        if (facts.desired() == TaskState.TASK_STATE_NEW || facts.desired() == TaskState.UNRECOGNIZED) {
+            return TaskAction.of(Action.WAIT);
+        }
+        return TaskStateOrder.stops(facts.desired()) ? towardsEnd(facts) : towardsRunning(facts);
+    }
+
+    /** Whether an order makes an action pointless that is under way, so that it should be broken off. */
+    static boolean abandons(TaskState desired, Action underWay) {
+        return underWay == Action.PREPARE && TaskStateOrder.stops(desired);
+    }
+
+    private static TaskAction towardsEnd(TaskSnapshot facts) {
+        return switch (facts.container()) {
+            case ContainerState.Unknown _ -> TaskAction.of(Action.LOOK);
+            case ContainerState.Running _ -> TaskAction.of(Action.STOP);
+            case ContainerState.Absent _ -> shutDown(facts, Action.WAIT);
+            case ContainerState.Created _,ContainerState.Exited _,ContainerState.Lost _ -> shutDown(facts,
+                    facts.desired() == TaskState.TASK_STATE_SHUTDOWN ? Action.WAIT : Action.REMOVE);
+        };
+    }
+
+    private static TaskAction shutDown(TaskSnapshot facts, Action action) {
+        return facts.ended()
+                ? TaskAction.of(action)
+                : TaskAction.of(Report.progress(TaskState.TASK_STATE_SHUTDOWN, "shutdown"), action);
+    }
+
+    private static TaskAction towardsRunning(TaskSnapshot facts) {
+        if (facts.ended()) {
+            return TaskAction.of(afterEnd(facts));
+        }
+        if (facts.fault().isPresent()) {
+            return refused(facts.observed(), facts.fault().get());
+        }
+        return switch (facts.container()) {
+            case ContainerState.Unknown _ -> TaskAction.of(Action.LOOK);
+            case ContainerState.Absent _ -> absent(facts);
+            case ContainerState.Created _ -> created(facts);
+            case ContainerState.Running _ -> running(facts.observed(), facts.health());
+            case ContainerState.Exited(int code, String cause) ->
+                    facts.health() instanceof ContainerHealth.Unhealthy(String output)
+                            ? failed("task: unhealthy container" + detail(output), FailureKind.FAILURE_KIND_APPLICATION)
+                            : exited(code, cause);
+            case ContainerState.Lost(String reason) ->
+                    failed("task: " + reason, FailureKind.FAILURE_KIND_INFRASTRUCTURE);
+        };
+    }
+
+    /** A container that somebody started again is a copy that nobody knows of. */
+    private static Action afterEnd(TaskSnapshot facts) {
+        if (facts.observed() == TaskState.TASK_STATE_ORPHANED) {
+            return Action.WAIT; // Managers lost sight of it, and will say what is to become of it.
+        }
+        return switch (facts.container()) {
+            case ContainerState.Unknown _ -> Action.LOOK;
+            case ContainerState.Running _ -> Action.STOP;
+            case ContainerState.Absent _,ContainerState.Created _,ContainerState.Exited _,ContainerState.Lost _ ->
+                    Action.WAIT;
+        };
+    }
+
+    /** Who tidies up an engine also takes away what waits for its start. */
+    private static TaskAction absent(TaskSnapshot facts) {
+        return TaskStateOrder.atLeast(facts.observed(), TaskState.TASK_STATE_STARTING) && !facts.neverRan()
+                ? removed()
+                : advance(facts.observed(), TaskState.TASK_STATE_PREPARING, "preparing", Action.PREPARE);
+    }
+
+    private static TaskAction created(TaskSnapshot facts) {
+        if (facts.observed() == TaskState.TASK_STATE_RUNNING) {
+            return removed(); // What ran is not this container, which never did.
+        }
+        return TaskStateOrder.atLeast(facts.desired(), TaskState.TASK_STATE_RUNNING) && facts.mayStart()
+                ? advance(facts.observed(), TaskState.TASK_STATE_STARTING, "starting", Action.START)
+                : advance(facts.observed(), TaskState.TASK_STATE_READY, "prepared", Action.WAIT);
+    }
+
+    private static TaskAction running(TaskState observed, ContainerHealth health) {
+        return switch (health) {
+            case ContainerHealth.None _,ContainerHealth.Healthy _ ->
+                    advance(observed, TaskState.TASK_STATE_RUNNING, "started", Action.WAIT);
+            case ContainerHealth.Starting _ -> advance(observed, TaskState.TASK_STATE_STARTING, "starting", Action.WAIT);
+            case ContainerHealth.Unhealthy _ -> TaskAction.of(Action.STOP);
+        };
+    }
+
+    private static TaskAction removed() {
+        return failed("task: container was removed", FailureKind.FAILURE_KIND_INFRASTRUCTURE);
+    }
+
+    private static TaskAction exited(int code, String cause) {
+        if (code == 0) {
+            return TaskAction.of(Report.progress(TaskState.TASK_STATE_COMPLETE, "finished"), Action.WAIT);
+        }
+        return failed("task: non-zero exit (" + code + ")" + detail(cause), FailureKind.FAILURE_KIND_APPLICATION);
+    }
+
+    private static String detail(String text) {
+        return text.isEmpty() ? "" : ": " + text;
+    }
+
+    private static TaskAction failed(String error, FailureKind kind) {
+        return TaskAction.of(new Report(TaskState.TASK_STATE_FAILED, "started", error, kind), Action.WAIT);
+    }
+
+    private static TaskAction refused(TaskState observed, TaskFailure fault) {
+        boolean starting = TaskStateOrder.atLeast(observed, TaskState.TASK_STATE_STARTING);
+        return TaskAction.of(new Report(starting ? TaskState.TASK_STATE_FAILED : TaskState.TASK_STATE_REJECTED,
+                starting ? "starting" : "preparing", fault.error(), fault.kind(), fault.ofRegistry()), Action.WAIT);
+    }
+
+    private static TaskAction advance(TaskState observed, TaskState state, String message, Action action) {
+        return TaskStateOrder.before(observed, state)
+                ? TaskAction.of(Report.progress(state, message), action)
+                : TaskAction.of(action);
+    }
+}

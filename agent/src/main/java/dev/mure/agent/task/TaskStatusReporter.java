@@ -1,0 +1,128 @@
+package dev.mure.agent.task;
+
+import dev.mure.agent.runtime.TimedCall;
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.OutputSanitizer;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.task.TaskAction.Report;
+import dev.mure.v1.ContainerStatus;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What the managers are told of one task. Used under the task's lock, except {@link #completeFailure}. */
+final class TaskStatusReporter {
+
+    private static final Logger log = LoggerFactory.getLogger(TaskStatusReporter.class);
+
+    /** Longer error texts are cut: they are replicated to every manager. */
+    private static final int MAX_ERROR_CHARS = 1_000;
+    /** How long the status of a failed task may wait for its last lines. */
+    private static final Duration OUTPUT_LIMIT = Duration.ofSeconds(1);
+
+    /** A failure that waits for the last lines of its container. */
+    private record Failure(TaskStatus status, ContainerRef container) {}
+
+    private final String taskId;
+    private final ContainerRuntime runtime;
+    private final StatusSink statuses;
+    private final Predicate<String> handsOver;
+    private Optional<TaskStatus> newest = Optional.empty();
+    /** Only the task's thread. */
+    private Optional<Failure> incomplete = Optional.empty();
+
+    /** @param handsOver whether a task of this node starts when that one has ended; must not block */
+    TaskStatusReporter(String taskId, ContainerRuntime runtime, StatusSink statuses, Predicate<String> handsOver) {
+        this.taskId = taskId;
+        this.runtime = runtime;
+        this.statuses = statuses;
+        this.handsOver = handsOver;
+    }
+
+    /** Reports where the task is now. If its container has failed that waits for {@link #completeFailure}. */
+    void report(Report report, ContainerState state, Optional<ExistingContainer> container, boolean keepsData) {
+        TaskStatus.Builder status = TaskStatus.newBuilder()
+                .setState(report.state())
+                .setMessage(report.message())
+                .setError(cut(report.error()))
+                .setFailure(report.failure())
+                .setRegistryTrouble(report.ofRegistry());
+        container.ifPresent(held -> status.setContainer(describe(held, state)));
+        TaskStatus now = status.build();
+        newest = Optional.of(now);
+        if (report.state() == TaskState.TASK_STATE_FAILED && hasRun(state) && container.isPresent()) {
+            incomplete = Optional.of(new Failure(now, container.get().container()));
+        } else {
+            statuses.report(taskId, now, ReportPriority.of(report.state(), handsOver.test(taskId), keepsData));
+        }
+    }
+
+    /**
+     * Reports once more what managers have lost.
+     *
+     * @param reached how far the task is, if only an earlier agent has reported it
+     */
+    void repeat(TaskState reached) {
+        statuses.report(taskId, newest.orElseGet(
+                () -> TaskStatus.newBuilder().setState(reached).setMessage("reported before").build()),
+                ReportPriority.AT_ONCE);
+    }
+
+    /**
+     * Reports a failure that waits for its last lines. On the task's thread, not under its lock, and after the end was announced: whoever
+     * waits to start has no use for the output.
+     */
+    void completeFailure() throws InterruptedException {
+        if (incomplete.isPresent()) {
+            Failure failure = incomplete.get();
+            TaskStatus.Builder status = failure.status.toBuilder().addAllLastOutput(lastOutput(failure.container));
+            if (ExecFormatError.isIn(status.getLastOutputList())) {
+                status.setError(cut(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
+            }
+            statuses.report(taskId, status.build(), ReportPriority.AT_ONCE);
+            incomplete = Optional.empty();
+        }
+    }
+
+    private List<String> lastOutput(ContainerRef ended) throws InterruptedException {
+        try {
+            return OutputSanitizer.lastLines(TimedCall.make("output of " + taskId, OUTPUT_LIMIT,
+                    () -> runtime.logs(ended, OutputSanitizer.MAX_LINES)));
+        } catch (ContainerRuntimeException e) {
+            log.debug("Task {}: reported without its last lines", taskId, e);
+            return List.of();
+        }
+    }
+
+    /** An error text as long as it may be. */
+    static String cut(String error) {
+        return OutputSanitizer.cut(error, MAX_ERROR_CHARS);
+    }
+
+    private static boolean hasRun(ContainerState container) {
+        return container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
+    }
+
+    private static ContainerStatus describe(ExistingContainer held, ContainerState state) {
+        ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(held.container().id());
+        held.imageDigest().ifPresent(status::setImageDigest);
+        status.addAllImageVolumes(held.imageVolumes());
+        switch (state) {
+            case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(held.ports());
+            case ContainerState.Exited(int code, _) -> status.setStarted(true).setExitCode(code);
+            case ContainerState.Lost _ -> status.setStarted(true);
+            case ContainerState.Unknown _,ContainerState.Absent _,ContainerState.Created _ -> {
+                // Nothing more to tell.
+            }
+        }
+        return status.build();
+    }
+}

@@ -1,0 +1,74 @@
+package dev.mure.agent.traffic.datagrams;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import dev.mure.agent.traffic.connections.HalfClose;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.CorruptedFrameException;
+import java.util.List;
+
+/**
+ * What the other agent says on a connection, as {@code traffic.proto} has it: a message, then bytes as they come, then an {@link HalfClose}, after
+ * which the next message begins. Where flows are passed on, {@link Datagram}s come after the first message.
+ */
+public final class TunnelFrameDecoder extends ByteToMessageDecoder {
+
+    private static final int LENGTH_BYTES = 4;
+    private static final int MAX_MESSAGE = 4 << 10;
+
+    private final Parser<? extends MessageLite> parser;
+    private boolean begins = true;
+    private boolean datagrams;
+    /** Bytes of the present frame that have not come yet. */
+    private int missing;
+
+    /** @param parser of the messages */
+    public TunnelFrameDecoder(Parser<? extends MessageLite> parser) {
+        this.parser = parser;
+    }
+
+    /** What comes next is a message: nobody has anything else to say after the last one. */
+    public void beginAnew() {
+        begins = true;
+    }
+
+    /** The connection is for flows from now on. */
+    public void expectDatagrams() {
+        datagrams = true;
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
+            throws InvalidProtocolBufferException {
+        if (missing > 0) {
+            int length = Math.min(missing, in.readableBytes());
+            missing -= length;
+            out.add(in.readRetainedSlice(length));
+        } else if (in.readableBytes() >= LENGTH_BYTES) {
+            int length = in.getInt(in.readerIndex());
+            if (length < 0 || (begins && length > MAX_MESSAGE) || (datagrams && !Datagram.isPossible(length))) {
+                throw new CorruptedFrameException("a frame of " + length + " bytes");
+            }
+            if (datagrams) {
+                if (in.readableBytes() >= LENGTH_BYTES + length) {
+                    in.skipBytes(LENGTH_BYTES);
+                    out.add(Datagram.read(in, length));
+                }
+            } else if (!begins) {
+                in.skipBytes(LENGTH_BYTES);
+                missing = length;
+                if (length == 0) {
+                    begins = true;
+                    out.add(HalfClose.END);
+                }
+            } else if (in.readableBytes() >= LENGTH_BYTES + length) {
+                in.skipBytes(LENGTH_BYTES);
+                begins = false;
+                out.add(parser.parseFrom(in.readSlice(length).nioBuffer()));
+            }
+        }
+    }
+}

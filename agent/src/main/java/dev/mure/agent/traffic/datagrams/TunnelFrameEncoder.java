@@ -1,0 +1,43 @@
+package dev.mure.agent.traffic.datagrams;
+
+import com.google.protobuf.MessageLite;
+import dev.mure.agent.traffic.connections.HalfClose;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+
+/** Says it so that {@link TunnelFrameDecoder} understands it. */
+public final class TunnelFrameEncoder extends ChannelOutboundHandlerAdapter {
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        switch (message) {
+            case HalfClose _ -> {
+                var _ = context.write(length(context, 0), promise);
+            }
+            case Datagram(int flow, ByteBuf content) -> {
+                var _ = context.write(length(context, Datagram.HEAD_BYTES + content.readableBytes()).writeInt(flow));
+                var _ = context.write(content, promise);
+            }
+            case MessageLite first -> {
+                var _ = context.write(length(context, first.getSerializedSize()));
+                var _ = context.write(Unpooled.wrappedBuffer(first.toByteArray()), promise);
+            }
+            case ByteBuf bytes -> {
+                if (bytes.isReadable()) { // An empty frame would be an end.
+                    var _ = context.write(length(context, bytes.readableBytes()));
+                }
+                var _ = context.write(bytes, promise);
+            }
+            default -> {
+                var _ = context.write(message, promise);
+            }
+        }
+    }
+
+    private static ByteBuf length(ChannelHandlerContext context, int bytes) {
+        return context.alloc().buffer(2 * Integer.BYTES).writeInt(bytes);
+    }
+}

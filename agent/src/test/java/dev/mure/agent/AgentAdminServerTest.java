@@ -1,0 +1,73 @@
+package dev.mure.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.node.DataDirectory;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AgentAdminServerTest {
+
+    private static final String LEAVE = """
+            POST /mure.v1.Control/LeaveSwarm HTTP/1.1\r
+            Host: localhost\r
+            Content-Length: 0\r
+            \r
+            """;
+
+    private static final String LIST =
+            LEAVE.replace("LeaveSwarm", "ListServices").replace("Host", "Connection: close\r\nHost");
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void onAManagersNodeItSaysThatTheManagerDoesNotRun() throws Exception {
+        try (AgentAdminServer door = new AgentAdminServer(DataDirectory.open(directory), _ -> {})) {
+            door.start();
+            assertThat(answer(LIST)).startsWith("HTTP/1.1 400").contains("This node is not a swarm manager.");
+            Files.createFile(directory.resolve(DataDirectory.MANAGER_IDENTITY));
+            assertThat(answer(LIST)).startsWith("HTTP/1.1 503").contains("\"code\":\"unavailable\"")
+                    .contains("its manager does not run: mure manager --data-dir " + directory);
+        }
+    }
+
+    private String answer(String request) throws IOException {
+        try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve("agent.sock")))) {
+            int _ = client.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.US_ASCII)));
+            return new String(Channels.newInputStream(client).readAllBytes(), StandardCharsets.US_ASCII);
+        }
+    }
+
+    /** An agent ends as soon as it has left. */
+    @Test
+    void whoAskedForItHearsThatTheNodeHasLeft() throws Exception {
+        CountDownLatch asked = new CountDownLatch(1);
+        CountDownLatch left = new CountDownLatch(1);
+        AgentAdminServer door = new AgentAdminServer(DataDirectory.open(directory), _ -> {
+            asked.countDown();
+            left.await();
+        });
+        door.start();
+        UnixDomainSocketAddress address = UnixDomainSocketAddress.of(directory.resolve("agent.sock"));
+        try (SocketChannel _ = SocketChannel.open(address); SocketChannel client = SocketChannel.open(address)) {
+            int _ = client.write(ByteBuffer.wrap(LEAVE.getBytes(StandardCharsets.US_ASCII)));
+            asked.await();
+            Thread closing = Thread.ofVirtual().start(door::close);
+            left.countDown();
+            assertThat(new String(Channels.newInputStream(client).readAllBytes(), StandardCharsets.US_ASCII))
+                    .startsWith("HTTP/1.1 200");
+            closing.join();
+        }
+        assertThat(directory.resolve("agent.sock")).doesNotExist();
+    }
+}

@@ -1,0 +1,79 @@
+package dev.mure.agent;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** The arrows between the packages. */
+class AgentArchitectureTest {
+
+    private static final JavaClasses CLASSES = new ClassFileImporter()
+            .withImportOption(new ImportOption.DoNotIncludeTests())
+            .importPackages("dev.mure.agent");
+
+    @Test
+    void onlyTheDockerRuntimeSeesTheDockerLibrary() {
+        noClasses().that().resideOutsideOfPackage("dev.mure.agent.runtime.docker..")
+                .should().dependOnClassesThat().resideInAnyPackage("com.github.dockerjava..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyTheSessionAndTheAssemblySeeGrpc() {
+        noClasses().that()
+                .resideInAnyPackage("dev.mure.agent.task..", "dev.mure.agent.runtime..", "dev.mure.agent.storage..")
+                .should().dependOnClassesThat().resideInAnyPackage("io.grpc..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void theRuntimeKnowsNobody() {
+        noClasses().that().resideInAPackage("dev.mure.agent.runtime..")
+                .should().dependOnClassesThat()
+                .resideInAnyPackage("dev.mure.agent", "dev.mure.agent.task..", "dev.mure.agent.session..",
+                        "dev.mure.agent.storage..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void supervisionKnowsOnlyThePortOfTheRuntime() {
+        noClasses().that().resideInAPackage("dev.mure.agent.task..")
+                .should().dependOnClassesThat()
+                .resideInAnyPackage("dev.mure.agent", "dev.mure.agent.session..", "dev.mure.agent.storage..",
+                        "dev.mure.agent.runtime.docker..", "dev.mure.agent.runtime.process..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void theStepIsPure() {
+        noClasses().that().haveSimpleNameStartingWith("TaskStep").or().haveSimpleName("TaskFacts")
+                .should().dependOnClassesThat()
+                .resideInAnyPackage("java.io..", "java.net..", "java.nio..", "java.time..", "java.util.concurrent..",
+                        "org.slf4j..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void thereAreNoCircles() {
+        slices().matching("dev.mure.agent.(*)..").should().beFreeOfCycles().check(CLASSES);
+        slices().matching("dev.mure.agent.traffic.(**)").should().beFreeOfCycles().check(CLASSES);
+        slices().matching("dev.mure.agent.runtime.docker.(**)").should().beFreeOfCycles().check(CLASSES);
+    }
+
+    /** More is not found again. */
+    @Test
+    void packagesStaySmall() {
+        Map<String, Long> files = CLASSES.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
+        assertThat(files).allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(30));
+    }
+}

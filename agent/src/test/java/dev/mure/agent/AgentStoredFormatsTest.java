@@ -1,0 +1,60 @@
+package dev.mure.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.process.ProcessRuntime;
+import dev.mure.agent.storage.ClusterFile;
+import dev.mure.agent.storage.ClusterRecord;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What agents of released builds have on their disks opens whole. {@code store.sh} of the manager's tests made it. */
+class AgentStoredFormatsTest {
+
+    private static final String CLUSTER = "3165lt8dfk0kzo4o070kikeka";
+    private static final String NODE = "z5tev639d1zdwn2fgqm57p850";
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void theDirectoryOfAnAgentOfFormat1() throws Exception {
+        unpack("format-1.zip");
+        try (ClusterFile file = ClusterFile.open(directory.resolve("agent"))) {
+            assertThat(file.record()).returns(CLUSTER, ClusterRecord::clusterId)
+                    .returns(List.of("127.73.7.1:17370"), ClusterRecord::managers);
+        }
+        try (ProcessRuntime runtime = new ProcessRuntime(directory, directory.resolve("agent/process"), "test")) {
+            List<ExistingContainer> held = runtime.inventory(new NodeScope(CLUSTER, NODE));
+            assertThat(held).hasSize(7);
+            assertThat(held).extracting(ExistingContainer::state)
+                    .anyMatch(state -> state instanceof ContainerState.Exited exited && exited.code() == 0)
+                    .noneMatch(ContainerState.Absent.class::isInstance);
+        }
+    }
+
+    private void unpack(String name) throws IOException {
+        try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("/stored/" + name));
+                ZipInputStream zip = new ZipInputStream(in)) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path target = directory.resolve(entry.getName());
+                if (entry.isDirectory()) {
+                    Files.createDirectories(target);
+                } else {
+                    Files.write(target, zip.readAllBytes());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package dev.mure.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.RuntimeDescription;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.SpecSupport;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class EngineMonitorTest {
+
+    private static final RuntimeDescription ENGINE =
+            new RuntimeDescription("docker", "28", new SpecSupport(List.of(), List.of()), false);
+
+    private final BlockingQueue<String> asked = new SynchronousQueue<>();
+
+    @Test
+    void anEngineThatAnswersIsSeldomAskedWhoItIs() throws InterruptedException {
+        assertThat(firstQuestions(32, 0)).startsWith("describe", "ping").filteredOn("describe"::equals)
+                .hasSizeBetween(2, 4);
+    }
+
+    /** An upgrade may have made another one of it. */
+    @Test
+    void oneThatWasOutOfReachIsAskedAtOnce() throws InterruptedException {
+        assertThat(firstQuestions(6, 4)).endsWith("ping", "describe", "ping");
+    }
+
+    /** @param unanswered number of the question that gets no answer, from 1 */
+    private List<String> firstQuestions(int count, int unanswered) throws InterruptedException {
+        AtomicInteger number = new AtomicInteger();
+        ContainerRuntime runtime = (ContainerRuntime) Proxy.newProxyInstance(getClass().getClassLoader(),
+                new Class<?>[]{ContainerRuntime.class}, (_, method, _) -> {
+                    asked.put(method.getName());
+                    if (number.incrementAndGet() == unanswered) {
+                        throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "gone");
+                    }
+                    return ENGINE;
+                });
+        List<String> questions = new ArrayList<>();
+        try (EngineMonitor _ = EngineMonitor.start(runtime, Duration.ZERO)) {
+            while (questions.size() < count) {
+                questions.add(asked.take());
+            }
+        }
+        return questions;
+    }
+}

@@ -1,0 +1,97 @@
+package dev.mure.agent.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.mure.v1.Assignment;
+import dev.mure.v1.Assignments;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.FileContent;
+import dev.mure.v1.Label;
+import dev.mure.v1.TaskSpec;
+import org.junit.jupiter.api.Test;
+
+/** What an agent remembers of secrets and configs. */
+class FileContentCacheTest {
+
+    private final FileContentCache contents = new FileContentCache("n1");
+
+    private static Assignments.Builder files(String... ids) {
+        Assignments.Builder message = Assignments.newBuilder();
+        for (String id : ids) {
+            message.addFiles(FileContent.newBuilder().setId(id).setData(ByteString.copyFromUtf8("planted-" + id)));
+        }
+        return message;
+    }
+
+    private static Assignment order(ContainerSpec.Builder container) {
+        return Assignment.newBuilder()
+                .setTaskId("t1").setServiceId("s1").setServiceName("web").setSlot(1)
+                .setSpec(TaskSpec.newBuilder().setContainer(container))
+                .build();
+    }
+
+    private boolean has(String id) {
+        ContainerSpec.Builder container = ContainerSpec.newBuilder();
+        container.addSecretsBuilder().setSecretId(id).setSecretName(id);
+        try {
+            return !contents.of(order(container), "web.1.t1").isEmpty();
+        } catch (UnusableFileException e) {
+            return false;
+        }
+    }
+
+    @Test
+    void aSessionBeginsWithAllThatIsNeeded() {
+        contents.take(files("a", "b").setComplete(true).build());
+        contents.take(files("c").build());
+        contents.take(files("b").setComplete(true).setMore(true).build());
+        assertThat(has("a")).isTrue();
+        contents.take(files("d").setMore(true).build());
+        contents.take(files().build());
+        assertThat(has("a") || has("c")).isFalse();
+        assertThat(has("b") && has("d")).isTrue();
+    }
+
+    @Test
+    void forgetsWhatItIsToldToForget() {
+        contents.take(files("a").setComplete(true).build());
+        contents.take(Assignments.newBuilder().addFiles(FileContent.newBuilder().setId("a")).build());
+        assertThat(has("a")).isFalse();
+    }
+
+    @Test
+    void namesWhatIsMissingAndNeverTellsWhatItHas() throws Exception {
+        contents.take(files("a").setComplete(true).build());
+        ContainerSpec.Builder container = ContainerSpec.newBuilder();
+        container.addSecretsBuilder().setSecretId("a").setSecretName("db").getFileBuilder().setName("key");
+        TaskFile file = contents.of(order(container), "web.1.t1").getFirst();
+        assertThat(file.path()).contains("/run/secrets/key");
+        assertThat(file).hasToString("secret db");
+        container.addConfigsBuilder().setConfigId("b").setConfigName("site");
+        assertThatThrownBy(() -> contents.of(order(container), "web.1.t1")).hasMessage("config site was removed");
+    }
+
+    @Test
+    void fillsInTemplatesAndNoOthers() throws Exception {
+        contents.take(Assignments.newBuilder()
+                .addFiles(FileContent.newBuilder().setId("a").setData(ByteString.copyFromUtf8("{{.Task.ID}}")))
+                .addFiles(FileContent.newBuilder().setId("b").setData(ByteString.copyFromUtf8(
+                        "{{.Task.Name}}@{{.Node.ID}} {{env \"PORT\"}} {{secret \"key\"}} {{.Service.Labels.team}}")))
+                .build());
+        ContainerSpec.Builder container = ContainerSpec.newBuilder().addEnv("port=1").addEnv("PORT=2");
+        container.addSecretsBuilder().setSecretId("a").getFileBuilder().setName("key");
+        container.addConfigsBuilder().setConfigId("b").setConfigName("site").setTemplateDriver("golang");
+        Assignment order = order(container).toBuilder()
+                .addServiceLabels(Label.newBuilder().setKey("team").setValue("x"))
+                .build();
+        assertThat(contents.of(order, "web.1.t1")).extracting(file -> file.content().toStringUtf8())
+                .containsExactly("{{.Task.ID}}", "web.1.t1@n1 2 {{.Task.ID}} x");
+        container.clearSecrets();
+        assertThatThrownBy(() -> contents.of(order(container), "web.1.t1"))
+                .hasMessage(
+                        "config site is a template that can't be filled in: its service has no secret with the target"
+                                + " key");
+    }
+}

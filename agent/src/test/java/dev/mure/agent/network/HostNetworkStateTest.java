@@ -1,0 +1,77 @@
+package dev.mure.agent.network;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.mure.v1.Network;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class HostNetworkStateTest {
+
+    private static final String LINKS = """
+            [{"ifindex": 1, "ifname": "lo", "flags": ["LOOPBACK", "UP"], "mtu": 65536, "addr_info": [{"local": "127.0.0.1"}]},
+             {"ifindex": 2, "ifname": "eth0", "flags": ["UP"], "mtu": 1500, "addr_info": [{"local": "192.0.2.1"}, {"local": "fe80::1"}]},
+             {"ifindex": 3, "ifname": "eth1", "flags": ["UP"], "mtu": 1400, "addr_info": [{"local": "198.51.100.1"}]},
+             {"ifindex": 4, "ifname": "docker0", "flags": ["UP"], "mtu": 1500, "linkinfo": {"info_data": {"nf_call_iptables": 0}}},
+             {"ifindex": 5, "ifname": "mure-shop567890", "flags": ["UP"], "mtu": 1420, "addr_info": [{"local": "10.64.0.129"}],
+              "linkinfo": {"info_data": {"nf_call_iptables": 1}}},
+             {"ifindex": 6, "ifname": "veth1", "flags": ["UP"], "mtu": 1420, "master": "mure-shop567890",
+              "linkinfo": {"info_slave_data": {"hairpin": false}}},
+             {"ifindex": 7, "ifname": "veth2", "flags": ["UP"], "mtu": 1420, "master": "mure-shop567890",
+              "linkinfo": {"info_slave_data": {"hairpin": true}}},
+             {"ifindex": 8, "ifname": "mure-wg", "flags": ["UP"], "mtu": 1420, "addr_info": [{"local": "10.127.240.1"}]}]
+            """;
+    private static final String ROUTES = """
+            [{"dst": "default", "gateway": "192.0.2.254", "dev": "eth0"},
+             {"dst": "0.0.0.0/1", "dev": "tun0"},
+             {"dst": "192.0.2.0/24", "dev": "eth0", "prefsrc": "192.0.2.1"},
+             {"dst": "198.51.100.0/24", "dev": "eth1", "prefsrc": "198.51.100.1"},
+             {"dst": "172.17.0.0/16", "dev": "docker0", "flags": ["linkdown"]},
+             {"dst": "100.64.0.7", "dev": "tailscale0", "table": "52"},
+             {"dst": "10.64.0.0/18", "dev": "mure-shop567890", "prefsrc": "10.64.0.129"},
+             {"dst": "10.64.0.0/19", "dev": "mure-wg", "prefsrc": "10.127.240.1"},
+             {"dst": "10.99.0.0/19", "dev": "mure-wg", "prefsrc": "10.127.240.1"},
+             {"type": "blackhole", "dst": "203.0.113.0/24"},
+             {"type": "local", "dst": "127.0.0.0/8", "dev": "lo", "table": "local"}]
+            """;
+
+    private static HostNetworkState machine() throws IOException {
+        return HostNetworkState.parse(LINKS, ROUTES);
+    }
+
+    @Test
+    void rangesOfOthersAreWhatTheMachineReachesWithoutUs() throws IOException {
+        assertThat(machine().foreign()).map(way -> way.to() + " " + way.device()).containsExactly("192.0.2.0/24 eth0",
+                "198.51.100.0/24 eth1", "172.17.0.0/16 docker0", "100.64.0.7/32 tailscale0");
+        assertThat(machine().ownAddresses()).contains("192.0.2.1", "198.51.100.1").doesNotContain("10.64.0.129");
+    }
+
+    @Test
+    void packetsOfTheMeshFitIntoThoseOfTheWayToEveryPeer() throws IOException {
+        assertThat(machine().meshMtu(List.of("192.0.2.7"))).isEqualTo(1420);
+        assertThat(machine().meshMtu(List.of("192.0.2.7", "198.51.100.3"))).isEqualTo(1320);
+        assertThat(machine().meshMtu(List.of("127.0.0.1", "2001:db8::1"))).isEqualTo(1420);
+        assertThat(machine().meshMtu(List.of())).isEqualTo(1420);
+    }
+
+    @Test
+    void onlyWhatDiffersIsChanged() throws IOException {
+        NetworkTable table = new NetworkTable(SampleNetworkTables.mesh(2,
+                SampleNetworkTables.network(SampleNetworkTables.SHOP, "10.64.0.0/18", Network.newBuilder())), List.of());
+        DataPath path = DataPath.of(table, "node1", "mure-wg", machine());
+        assertThat(KernelConfigurator.changes(path, path.bridges(), machine(), "mure-wg")).containsExactly(
+                "route replace 10.127.240.0/20 dev mure-wg src 10.127.240.1",
+                "route replace 10.64.32.0/19 dev mure-wg src 10.127.240.1",
+                "route replace 10.64.0.128/25 dev mure-shop567890 src 10.64.0.129",
+                "route del 10.99.0.0/19 dev mure-wg",
+                "link set dev veth1 type bridge_slave hairpin on");
+    }
+
+    @Test
+    void whatIsNoAnswerOfIpIsSaidSo() {
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> HostNetworkState.parse("Usage: ip", "[]"))
+                .withMessageStartingWith("what `ip` prints is not understood");
+    }
+}

@@ -1,0 +1,106 @@
+package dev.mure.agent.routes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Mesh;
+import dev.mure.v1.Route;
+import dev.mure.v1.RouteTarget;
+import dev.mure.v1.Routes;
+import dev.mure.v1.TargetChanges;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+
+class RouteAssemblerTest {
+
+    private final AtomicReference<RouteTable> told = new AtomicReference<>(RouteTable.EMPTY);
+    private final RouteAssembler book = new RouteAssembler(table -> {
+        told.set(table);
+        return CompletableFuture.allOf();
+    });
+
+    @Test
+    void changesAddToWhatIsKnown() {
+        assertThat(ports(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
+        assertThat(ports(Routes.newBuilder().addChanged(route("b", 81)))).containsExactlyInAnyOrder(80, 81);
+        assertThat(ports(Routes.newBuilder().addChanged(route("a", 82)))).containsExactlyInAnyOrder(81, 82);
+        assertThat(ports(Routes.newBuilder().addRemovedServiceIds("b"))).containsExactly(82);
+    }
+
+    @Test
+    void targetsStayUnlessTheyAreRemoved() {
+        book.take(Routes.newBuilder().setComplete(true)
+                .addChanged(route("a", 80).addAllTargets(List.of(target(1, "n1"), target(2, "n1"), target(3, "n1"))))
+                .build());
+        book.take(Routes.newBuilder().addChanged(route("a", 81).setTargetChanges(TargetChanges.newBuilder()
+                .addRemovedTaskIds("t1").addRemovedTaskIds("t2").addAdded(target(1, "moved")))).build());
+
+        assertThat(told.get().services().values())
+                .containsExactly(route("a", 81).addTargets(target(1, "moved")).addTargets(target(3, "n1")).build());
+    }
+
+    private static RouteTarget target(int slot, String address) {
+        return RouteTarget.newBuilder().setTaskId("t" + slot).setSlot(slot).setTrafficAddress(address).build();
+    }
+
+    /** Else services would vanish for a moment with each session. */
+    @Test
+    void aCompleteListCountsWhenItHasComeWhole() {
+        assertThat(ports(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
+        assertThat(book.take(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("b", 81)).build()))
+                .isEmpty();
+        assertThat(ports(Routes.newBuilder().addChanged(route("c", 82)))).containsExactlyInAnyOrder(81, 82);
+    }
+
+    @Test
+    void aSessionThatBrokeOffLeavesNothing() {
+        book.take(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("a", 80))
+                .addRemovedNodeIds("n1").build());
+        assertThat(book
+                .take(Routes.newBuilder().setComplete(true).addChanged(route("b", 81)).addRemovedNodeIds("n2").build()))
+                .isPresent();
+        assertThat(told.get().services()).containsOnlyKeys("b");
+        assertThat(told.get().removedNodes()).containsExactly("n2");
+    }
+
+    @Test
+    void networksStayUntilTheyChange() {
+        Mesh mesh = Mesh.newBuilder().setSubnet("10.127.240.0/20").build();
+        assertThat(ports(Routes.newBuilder().setComplete(true).setMesh(mesh))).isEmpty();
+        assertThat(ports(Routes.newBuilder().addChanged(route("a", 80)))).containsExactly(80);
+        assertThat(told.get().mesh()).isEqualTo(mesh);
+    }
+
+    @Test
+    void routesAreTakenWhenAllGoByThem() {
+        CompletableFuture<Void> slow = new CompletableFuture<>();
+        CompletableFuture<Void> taken = new RouteAssembler(_ -> CompletableFuture.allOf(), _ -> slow)
+                .take(Routes.getDefaultInstance()).orElseThrow();
+        assertThat(taken).isNotDone();
+        slow.complete(null);
+        assertThat(taken).isDone();
+    }
+
+    private List<Integer> ports(Routes.Builder routes) {
+        assertThat(book.take(routes.build())).isPresent();
+        return told.get().services().values().stream().map(route -> route.getPorts(0).getPublishedPort()).toList();
+    }
+
+    private static Route.Builder route(String serviceId, int port) {
+        return Route.newBuilder().setServiceId(serviceId).addPorts(IngressPort.newBuilder().setPublishedPort(port));
+    }
+
+    @Test
+    void startingTasksStayUnlessTheyAreRemoved() {
+        book.take(Routes.newBuilder().setComplete(true)
+                .addChanged(route("a", 80).addStarting(target(1, "")).addStarting(target(2, ""))).build());
+        book.take(Routes.newBuilder().addChanged(route("a", 80)
+                .setTargetChanges(TargetChanges.newBuilder().addAdded(target(1, "n1")))
+                .setStartingChanges(TargetChanges.newBuilder().addRemovedTaskIds("t1"))).build());
+
+        assertThat(told.get().services().values())
+                .containsExactly(route("a", 80).addTargets(target(1, "n1")).addStarting(target(2, "")).build());
+    }
+}

@@ -1,0 +1,93 @@
+package dev.mure.agent.runtime.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.TaskAccessContract;
+import dev.mure.v1.LogLine;
+import dev.mure.v1.LogPart;
+import dev.mure.v1.LogPosition;
+import dev.mure.v1.LogRange;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DockerTaskAccessTest extends TaskAccessContract {
+
+    private static PrivateEngine engine;
+
+    @BeforeAll
+    static void startEngine() throws Exception {
+        engine = PrivateEngine.startOrSkip();
+    }
+
+    @AfterAll
+    static void stopEngine() throws Exception {
+        if (engine != null) {
+            engine.stop();
+        }
+    }
+
+    @Override
+    protected ContainerRuntime open(NodeScope node) {
+        return new DockerRuntime(engine.address());
+    }
+
+    @Override
+    protected String image() {
+        return PrivateEngine.IMAGE;
+    }
+
+    /** Its first lines have times that are later than those of all others. */
+    @Test
+    void aClockThatWasSetBackHidesNoLine() throws Exception {
+        ContainerRef container = ended("for i in 1 2 3 4 5; do echo $i; done");
+        Path file = logFile(container);
+        List<String> written = new ArrayList<>(Files.readAllLines(file));
+        for (int i = 0; i < 2; i++) {
+            written.set(i, written.get(i).replaceFirst("\"time\":\"\\d+", "\"time\":\"9000"));
+        }
+        Files.write(file, written);
+
+        List<LogLine> all = read(container, LogRange.newBuilder().setFollow(true).build());
+        assertThat(texts(all)).containsExactly("1\n", "2\n", "3\n", "4\n", "5\n");
+        assertThat(read(container, LogRange.newBuilder().setTail(3).build())).isEqualTo(all.subList(2, 5));
+        for (int i = 0; i < all.size(); i++) {
+            LogPosition place =
+                    LogPosition.newBuilder().setAt(all.get(i).getAt()).setNumber(all.get(i).getNumber()).build();
+            assertThat(read(container, LogPart.newBuilder().setAfter(place).build()))
+                    .isEqualTo(all.subList(i + 1, all.size()));
+        }
+    }
+
+    /** A power cut leaves zeros. Not every engine has the line that stands right behind them. */
+    @ParameterizedTest
+    @CsvSource({"false,9,1 2 3 5 6 7 8 9", "true,9,1 2 3 5 6 7 8 9", "false,2,8 9", "true,2,8 9"})
+    void whatStandsBehindADamagedPartIsRead(boolean follow, int tail, String wanted) throws Exception {
+        ContainerRef container = ended("for i in 1 2 3 4 5 6 7 8 9; do echo $i; done");
+        Path file = logFile(container);
+        List<String> written = new ArrayList<>(Files.readAllLines(file));
+        written.set(3, "\0".repeat(4096) + written.get(3));
+        Files.write(file, written);
+
+        List<LogLine> lines = new ArrayList<>();
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.access().readLog(container,
+                LogPart.newBuilder().setRange(LogRange.newBuilder().setFollow(follow).setTail(tail)).build(),
+                part -> lines.addAll(part.getLinesList()))).withMessageContaining("damaged");
+        assertThat(String.join("", texts(lines)).strip().replace('\n', ' ').replace(" 4 ", " ")).isEqualTo(wanted);
+    }
+
+    private static Path logFile(ContainerRef container) throws Exception {
+        return Path.of(engine.docker("inspect", "-f", "{{.LogPath}}", container.id()).strip());
+    }
+}

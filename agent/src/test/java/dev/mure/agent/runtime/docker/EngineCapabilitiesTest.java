@@ -1,0 +1,56 @@
+package dev.mure.agent.runtime.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.github.dockerjava.api.model.Info;
+import com.github.dockerjava.api.model.LocalNodeState;
+import com.github.dockerjava.api.model.SwarmInfo;
+import dev.mure.agent.runtime.SpecSupport;
+import dev.mure.agent.runtime.docker.engine.ApiVersion;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class EngineCapabilitiesTest {
+
+    private static final Optional<ApiVersion> NEWEST = Optional.of(ApiVersion.OURS);
+
+    @Test
+    void tellsWhatIsRefusedFromWhatIsPassedOver() {
+        assertThat(EngineCapabilities.of(new Info().withCpuCfsQuota(false).withMemoryLimit(false), NEWEST)).isEqualTo(
+                new SpecSupport(List.of("resources.limits.nano_cpus"), List.of("resources.limits.memory_bytes")));
+        SpecSupport everything = new SpecSupport(List.of(), List.of());
+        assertThat(EngineCapabilities.of(new Info().withCpuCfsQuota(true).withMemoryLimit(true), NEWEST))
+                .isEqualTo(everything);
+        assertThat(EngineCapabilities.of(new Info(), NEWEST)).isEqualTo(everything);
+    }
+
+    @Test
+    void saysThatSwappinessIsNoWordOfTheSecondVersionOfControlGroups() {
+        assertThat(EngineCapabilities.of(new Info().withCGroupVersion("1"), NEWEST).ignored()).isEmpty();
+        assertThat(EngineCapabilities.of(new Info().withCGroupVersion("2"), NEWEST).ignored())
+                .containsExactly("resources.memory_swappiness");
+    }
+
+    @Test
+    void noticesASwarmOfDockers() {
+        assertThat(EngineCapabilities.hasOwnSwarm(new Info())).isFalse();
+        assertThat(EngineCapabilities.hasOwnSwarm(inSwarm(LocalNodeState.INACTIVE))).isFalse();
+        assertThat(EngineCapabilities.hasOwnSwarm(inSwarm(LocalNodeState.ACTIVE))).isTrue();
+    }
+
+    private static Info inSwarm(LocalNodeState state) {
+        return new Info().withSwarm(new SwarmInfo().withLocalNodeState(state));
+    }
+
+    /** An engine that is too old mounts the whole volume in place of a part, and says nothing. */
+    @ParameterizedTest
+    @CsvSource({"1.41, 4", "1.42, 3", "1.44, 1", "1.45, 0", "1.50, 0", "'', 4"})
+    void refusesWhatAnOlderEngineWouldPassOver(String version, int fields) {
+        assertThat(EngineCapabilities.of(new Info(), ApiVersion.common(version)).unsupported())
+                .hasSize(fields)
+                .allMatch(field -> field.startsWith("container.mounts."));
+    }
+}

@@ -1,0 +1,48 @@
+package dev.mure.agent.runtime.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.github.dockerjava.api.model.Info;
+import com.github.dockerjava.core.DockerClientConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which folders fill up with images. */
+class EngineDataDirectoriesTest {
+
+    @TempDir
+    Path machine;
+    private Path docker;
+    private Path containerd;
+
+    @BeforeEach
+    void makeDirectories() throws Exception {
+        docker = Files.createDirectory(machine.resolve("docker"));
+        containerd = Files.createDirectory(machine.resolve("containerd"));
+        Files.writeString(machine.resolve("containerd.toml"), """
+                disabled_plugins = ["io.containerd.grpc.v1.cri"]
+                root = "%s"
+                state = "/run/containerd"
+                """.formatted(containerd));
+    }
+
+    @Test
+    void anEngineWithItsOwnImageStoreHasAllBelowItsRoot() throws Exception {
+        assertThat(EngineDataDirectories.directories(engine("[\"Backing Filesystem\", \"extfs\"]"))).containsExactly(docker);
+    }
+
+    @Test
+    void containerdsImageStoreMayBeOnAnotherDisk() throws Exception {
+        assertThat(EngineDataDirectories.directories(engine("[\"driver-type\", \"io.containerd.snapshotter.v1\"]")))
+                .containsExactly(docker, containerd);
+    }
+
+    private Info engine(String driverStatus) throws Exception {
+        return DockerClientConfig.getDefaultObjectMapper().readValue("""
+                {"DockerRootDir": "%s", "DriverStatus": [%s], "Containerd": {"Address": "%s/containerd.sock"}}
+                """.formatted(docker, driverStatus, machine), Info.class);
+    }
+}

@@ -1,0 +1,23 @@
+package dev.mure.agent.runtime.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class EngineInstanceTest {
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # container ended    | engine since         | now                  | ended with the run before
+            2026-01-01T10:00:00Z, 2026-01-01T10:00:05Z, 2026-01-01T10:01:00Z, true
+            0001-01-01T00:00:00Z, 2026-01-01T10:00:05Z, 2026-01-01T10:01:00Z, true
+            2026-01-01T10:00:30Z, 2026-01-01T10:00:05Z, 2026-01-01T10:01:00Z, false
+            # The clock was an hour ahead when the machine was started.
+            2026-01-01T10:00:30Z, 2026-01-01T11:00:05Z, 2026-01-01T10:01:00Z, false
+            """)
+    void whatEndedBeforeTheEngineBeganEndedWithTheRunBefore(Instant end, Instant since, Instant now, boolean before) {
+        assertThat(new EngineInstance(since).beganAfter(end, now)).isEqualTo(before);
+    }
+}

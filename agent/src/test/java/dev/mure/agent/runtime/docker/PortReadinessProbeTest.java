@@ -1,0 +1,95 @@
+package dev.mure.agent.runtime.docker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.ExposedPort;
+import com.github.dockerjava.core.DockerClientConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PortReadinessProbeTest {
+
+    private static final Instant STARTED = Instant.parse("2026-11-23T10:00:00Z");
+    private static final String HEAD =
+            "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid\n";
+    private static final String ENGINES_NAMES =
+            "   0: 0B00007F:9C41 00000000:0000 0A 00000000:00000000 00:00000000     0\n";
+    private static final String SERVER = "   1: 00000000:18EB 00000000:0000 0A 00000000:00000000 00:00000000     0\n";
+    private static final String CLIENT = "   1: 0200A8C0:A0F2 0300A8C0:18EB 01 00000000:00000000 00:00000000     0\n";
+    private static final String SERVER_6 =
+            "   0: 00000000000000000000000000000000:0050 00000000000000000000000000000000:0000 0A 00000000\n";
+    private static final String LOOPBACK_6 =
+            "   0: 00000000000000000000000001000000:0050 00000000000000000000000000000000:0000 0A 00000000\n";
+
+    @TempDir
+    private Path proc;
+
+    @Test
+    void aServerIsAwaitedUntilItListensWhereOthersReachIt() throws Exception {
+        assertThat(isAwaited(HEAD + ENGINES_NAMES, HEAD)).isTrue();
+        assertThat(isAwaited(HEAD + ENGINES_NAMES + CLIENT, HEAD + LOOPBACK_6)).isTrue();
+        assertThat(isAwaited(HEAD + ENGINES_NAMES + SERVER, HEAD)).isFalse();
+        assertThat(isAwaited(HEAD, HEAD + SERVER_6)).isFalse();
+    }
+
+    @Test
+    void nobodyWaitsForEverOrWithoutNeed() throws Exception {
+        sockets(HEAD, HEAD);
+        assertThat(isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED.plusSeconds(9))).isTrue();
+        assertThat(isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED.plusSeconds(11))).isFalse();
+        assertThat(isAwaited(container("bridge", "{\"80/tcp\": {}}", ""), STARTED)).isFalse();
+        assertThat(isAwaited(container("shop", "{\"53/udp\": {}}", ""), STARTED)).isFalse();
+        assertThat(isAwaited(container("shop", "null", ""), STARTED)).isFalse();
+        assertThat(
+                isAwaited(container("shop", "{\"80/tcp\": {}}", ", \"Health\": {\"Status\": \"starting\"}"), STARTED))
+                .isFalse();
+    }
+
+    @Test
+    void anEngineWhoseProcessesCantBeSeenIsBelieved() throws Exception {
+        assertThat(isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED)).isFalse();
+    }
+
+    @Test
+    void aPortThatIsExposedOnlyByPublishingItDoesNotHoldTheTask() throws Exception {
+        sockets(HEAD, HEAD);
+        InspectContainerResponse published = DockerClientConfig.getDefaultObjectMapper().readValue("""
+                {"State": {"Status": "running", "Pid": 7, "StartedAt": "%s"}, "Image": "sha256:1",
+                 "NetworkSettings": {"Networks": {"shop": {}}},
+                 "HostConfig": {"PortBindings": {"9001/tcp": [{"HostPort": "9001"}]}},
+                 "Config": {"ExposedPorts": {"9001/tcp": {}}}}
+                """.formatted(STARTED), InspectContainerResponse.class);
+
+        assertThat(isAwaited(published, STARTED)).isFalse();
+        assertThat(
+                new PortReadinessProbe(proc, _ -> new ExposedPort[]{ExposedPort.tcp(9001)}).isAwaited(published, STARTED))
+                .as("the image exposes it too").isTrue();
+    }
+
+    private boolean isAwaited(String tcp, String tcp6) throws Exception {
+        sockets(tcp, tcp6);
+        return isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED);
+    }
+
+    private boolean isAwaited(InspectContainerResponse container, Instant now) throws Exception {
+        return new PortReadinessProbe(proc, _ -> null).isAwaited(container, now);
+    }
+
+    private void sockets(String tcp, String tcp6) throws Exception {
+        Path net = Files.createDirectories(proc.resolve("7/net"));
+        Files.writeString(net.resolve("tcp"), tcp);
+        Files.writeString(net.resolve("tcp6"), tcp6);
+    }
+
+    private static InspectContainerResponse container(String network, String exposed, String health) throws Exception {
+        return DockerClientConfig.getDefaultObjectMapper().readValue("""
+                {"State": {"Status": "running", "Pid": 7, "StartedAt": "%s"%s},
+                 "NetworkSettings": {"Networks": {"%s": {}}},
+                 "Config": {"ExposedPorts": %s}}
+                """.formatted(STARTED, health, network, exposed), InspectContainerResponse.class);
+    }
+}

@@ -1,0 +1,142 @@
+package dev.mure.agent.traffic.ports;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.agent.routes.RouteTable;
+import dev.mure.agent.traffic.ports.LoadBalancer.Way;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Mesh;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.Route;
+import dev.mure.v1.RouteTarget;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class LoadBalancerTest {
+
+    private static final PublishedPort PORT = new PublishedPort(PortConfig.Protocol.TCP, "", 8080, false);
+
+    private final LoadBalancer signpost = new LoadBalancer("here");
+
+    @Test
+    void routesAreTakenWhenNobodyIsOnTheWayToATaskThatLeft() {
+        assertThat(follow("a", "b")).isDone();
+        Way.To first = to("a");
+        Way.To second = to("a");
+        Way.To staying = to("b");
+
+        CompletableFuture<Void> taken = follow("b", "c");
+        CompletableFuture<Void> next = follow("b", "c", "d");
+        assertThat(taken).isNotDone();
+        signpost.arrived(first);
+        assertThat(taken).isNotDone();
+        signpost.failed(second);
+        assertThat(taken).isDone();
+        assertThat(next).isDone();
+        signpost.arrived(staying);
+    }
+
+    /** Under load somebody is always on the way to it. */
+    @Test
+    void aTaskThatCameBackHoldsUpNobody() {
+        assertThat(follow("a")).isDone();
+        to("a");
+        CompletableFuture<Void> taken = follow("b");
+        assertThat(taken).isNotDone();
+        assertThat(follow("a", "b")).isDone();
+        assertThat(taken).isDone();
+    }
+
+    @Test
+    void aFailureIsNewsOnce() {
+        assertThat(follow("a")).isDone();
+        assertThat(signpost.failed(to("a"))).isTrue();
+        assertThat(signpost.failed(to("a"))).isFalse();
+    }
+
+    @Test
+    void whereNobodyServesItDependsOnWhatIsExpected() {
+        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Nowhere());
+        assertThat(follow()).isDone();
+        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Later());
+        assertThat(signpost.follow(table(Route.newBuilder()))).isDone();
+        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Nowhere());
+    }
+
+    /** An agent of an older build has no door. */
+    @Test
+    void tasksOfOtherNodesNeedADoor() {
+        assertThat(signpost.follow(table(Route.newBuilder().addTargets(target("a").setNodeId("there"))))).isDone();
+        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Nowhere());
+        assertThat(signpost.follow(table(Route.newBuilder()
+                .addTargets(target("a").setNodeId("there").setTrafficAddress("there:7372"))))).isDone();
+        assertThat(signpost.next(PORT, Set.of())).isInstanceOf(Way.To.class);
+    }
+
+    /** An agent of level 4 takes connections only. */
+    @Test
+    void datagramsGoOnlyToAgentsThatTakeThem() {
+        PublishedPort dns = new PublishedPort(PortConfig.Protocol.UDP, "", 53, false);
+        RouteTarget.Builder older = target("a").setNodeId("there").setTrafficAddress("there:7373");
+        Route.Builder route = Route.newBuilder().addPorts(IngressPort.newBuilder()
+                .setProtocol(PortConfig.Protocol.UDP).setPublishedPort(53).setTargetPort(53));
+        assertThat(signpost.follow(table(route.clone().addTargets(older)))).isDone();
+        assertThat(signpost.next(dns, Set.of())).isEqualTo(new Way.Nowhere());
+        assertThat(signpost.next(PORT, Set.of())).isInstanceOf(Way.To.class);
+        assertThat(signpost.follow(table(route.clone().addTargets(older.setDatagrams(true))))).isDone();
+        Way.To way = (Way.To) signpost.next(dns, Set.of());
+        assertThat(signpost.leads(dns, way)).isTrue();
+        assertThat(signpost.follow(table(route.clone().addTargets(target("b"))))).isNotDone();
+        assertThat(signpost.leads(dns, way)).isFalse();
+    }
+
+    @Test
+    void datagramsThatWaitKeepNoConnectionOut() {
+        PublishedPort dns = new PublishedPort(PortConfig.Protocol.UDP, "", 53, false);
+        for (int i = 0; i < 5_000; i++) {
+            assertThat(signpost.beginToWait(dns)).isTrue();
+        }
+        assertThat(signpost.beginToWait(dns)).isFalse();
+        assertThat(signpost.beginToWait(PORT)).isTrue();
+        signpost.endToWait(dns);
+        assertThat(signpost.beginToWait(dns)).isTrue();
+    }
+
+    @Test
+    void nobodyWaitsWhereOnlyOtherNodesServe() {
+        assertThat(signpost.follow(table(Route.newBuilder().setTasksExpected(true)
+                .addTargets(target("a").setNodeId("there"))))).isDone();
+        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Nowhere());
+        assertThat(follow("a")).isDone();
+        assertThat(signpost.next(PORT, Set.of("a"))).isEqualTo(new Way.Later());
+    }
+
+    private Way.To to(String taskId) {
+        while (true) {
+            Way.To way = (Way.To) signpost.next(PORT, Set.of());
+            if (way.target().getTaskId().equals(taskId)) {
+                return way;
+            }
+            signpost.arrived(way);
+        }
+    }
+
+    private CompletableFuture<Void> follow(String... taskIds) {
+        Route.Builder route = Route.newBuilder().setTasksExpected(true);
+        Arrays.stream(taskIds).map(LoadBalancerTest::target).forEach(route::addTargets);
+        return signpost.follow(table(route));
+    }
+
+    private static RouteTarget.Builder target(String taskId) {
+        return RouteTarget.newBuilder().setTaskId(taskId).setNodeId("here");
+    }
+
+    private static PortTable table(Route.Builder route) {
+        return PortTable.of(new RouteTable(Map.of("web", route.setServiceId("web")
+                .addPorts(IngressPort.newBuilder().setPublishedPort(8080).setTargetPort(80)).build()), Set.of(),
+                Mesh.getDefaultInstance()));
+    }
+}

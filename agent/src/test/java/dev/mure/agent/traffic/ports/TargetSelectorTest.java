@@ -1,0 +1,38 @@
+package dev.mure.agent.traffic.ports;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.v1.RouteTarget;
+import java.util.Arrays;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TargetSelectorTest {
+
+    /** Small letters are tasks, capital ones have failed lately. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', nullValues = "-", textBlock = """
+            abc | 0 | -   | a
+            abc | 1 | -   | b
+            abc | 5 | -   | c
+            abc | 0 | a   | b
+            abc | 2 | c   | a
+            Abc | 0 | -   | b
+            ABc | 0 | c   | A
+            ABC | 1 | -   | B
+            abc | 1 | abc | -
+            -   | 3 | -   | -
+            """)
+    void theyTakeTurns(String targets, int turn, String tried, String chosen) {
+        assertThat(TargetSelector.next(
+                Arrays.stream(text(targets).split("", 0)).filter(id -> !id.isEmpty())
+                        .map(id -> RouteTarget.newBuilder().setTaskId(id).build()).toList(),
+                turn, target -> !text(tried).contains(target.getTaskId()),
+                target -> Character.isUpperCase(target.getTaskId().charAt(0))).map(RouteTarget::getTaskId).orElse(""))
+                .isEqualTo(text(chosen));
+    }
+
+    private static String text(String cell) {
+        return cell == null ? "" : cell;
+    }
+}

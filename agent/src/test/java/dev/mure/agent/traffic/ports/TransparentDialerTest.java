@@ -1,0 +1,31 @@
+package dev.mure.agent.traffic.ports;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.agent.network.TransparentReturnPath;
+import dev.mure.agent.traffic.agents.LocalTaskDialer;
+import dev.mure.node.AddressRange;
+import java.net.InetAddress;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TransparentDialerTest {
+
+    @ParameterizedTest(name = "{0} calls {1}: {2}")
+    @CsvSource({
+        "203.0.113.7, 172.17.0.2, true",
+        "172.18.0.9, 172.17.0.2, true",
+        "172.17.0.3, 172.17.0.2, false",
+        "127.0.0.1, 172.17.0.2, false",
+        "203.0.113.7, 127.0.0.1, false",
+        "2001:db8::7, 172.17.0.2, false"})
+    void onlyThoseWhoseAnswersPassTheAgentLendTheirAddress(String caller, String task, boolean lent) {
+        TransparentDialer addresses = new TransparentDialer(new LocalTaskDialer((_, _, _) -> {
+            throw new AssertionError("nobody is called");
+        }, (_, _, _) -> {
+            throw new AssertionError("nobody is called");
+        }, _ -> Set.of()), TransparentReturnPath.NONE, _ -> AddressRange.parse("172.17.0.1/16"));
+        assertThat(addresses.canLend(InetAddress.ofLiteral(caller), InetAddress.ofLiteral(task))).isEqualTo(lent);
+    }
+}

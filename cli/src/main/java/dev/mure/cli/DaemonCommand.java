@@ -1,0 +1,67 @@
+package dev.mure.cli;
+
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.Installation;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+
+/**
+ * A command for which the launcher starts another main class, with other jars.
+ *
+ * @param main has a static method {@code commandLine()}
+ */
+record DaemonCommand(String name, String main, String description) {
+
+    /** Null for commands of this program. */
+    static @Nullable DaemonCommand named(String name) {
+        return switch (name) {
+            case "manager" -> new DaemonCommand(name, "dev.mure.manager.ManagerMain",
+                    "Run a manager: keeps the cluster's state, schedules and updates.");
+            case "agent" -> new DaemonCommand(name, "dev.mure.agent.AgentMain",
+                    "Run an agent: starts and stops the tasks of this machine.");
+            default -> null;
+        };
+    }
+
+    /** Its place in a list of commands. */
+    CommandSpec outline() {
+        return FlagSpecs.command("[OPTIONS]", description).build();
+    }
+
+    /** With all flags and commands, as the program itself declares them: for completion and the manual. */
+    CommandLine whole(Installation installation) {
+        try {
+            List<URL> jars = new ArrayList<>();
+            for (String jar : Files.readAllLines(installation.lib().resolve(name + ".classpath"))) {
+                jars.add(installation.lib().resolve(jar).toUri().toURL());
+            }
+            // It stays open, for the model loads classes when it is read. Picocli is the parent's.
+            ClassLoader loader = new URLClassLoader(jars.toArray(URL[]::new), DaemonCommand.class.getClassLoader());
+            CommandLine line = (CommandLine) loader.loadClass(main).getMethod("commandLine").invoke(null);
+            line.getCommandSpec().name(name);
+            abbreviate(line);
+            return line;
+        } catch (IOException | ReflectiveOperationException e) {
+            throw new CommandException(ExitCode.FAILURE,
+                    "incomplete installation: the " + name + " in " + installation.lib() + " can't be read: " + e);
+        }
+    }
+
+    /** A synopsis as the other commands have it. */
+    private static void abbreviate(CommandLine line) {
+        StringBuilder synopsis = new StringBuilder("[OPTIONS]");
+        line.getCommandSpec().positionalParameters()
+                .forEach(argument -> synopsis.append(' ').append(argument.paramLabel()));
+        line.getCommandSpec().usageMessage().customSynopsis(synopsis.toString());
+        line.getSubcommands().values().forEach(DaemonCommand::abbreviate);
+    }
+}

@@ -1,0 +1,50 @@
+package dev.mure.cli.command;
+
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.node.template.JsonTreeWriter;
+import dev.mure.node.template.Template;
+import java.util.List;
+
+/** The flags that all {@code inspect} commands have, and what they do. */
+public final class InspectFlags {
+    private InspectFlags() {}
+
+    /**
+     * Adds {@code --format} and {@code --pretty}.
+     *
+     * @param example a template that makes sense here
+     */
+    public static FlagSpecs declare(FlagSpecs specs, String example) {
+        return specs.value("-f", "--format", "FORMAT", "'json' or a template such as '" + example + "'.")
+                .flag("--pretty", "Print for people.");
+    }
+
+    /** Whether people are to read it. */
+    public static boolean isPretty(Flags flags) {
+        if (flags.value("--format") != null && flags.isSet("--pretty")) {
+            throw new UsageErrors("--format and --pretty can't be used together");
+        }
+        return flags.isSet("--pretty");
+    }
+
+    /** Prints trees of maps and lists as {@code --format} says; without it as an indented JSON array. */
+    public static void print(Invocation invocation, List<Object> documents) {
+        String format = invocation.flags().value("--format");
+        if (format == null || format.isEmpty()) {
+            invocation.out().append(JsonTreeWriter.indented(documents)).append('\n');
+            return;
+        }
+        if (format.equals("json")) {
+            invocation.out().append(JsonTreeWriter.compact(documents)).append('\n');
+            return;
+        }
+        try {
+            Template template = Template.parse(format);
+            for (Object document : documents) {
+                invocation.out().append(template.render(document)).append('\n');
+            }
+        } catch (IllegalArgumentException e) {
+            throw FormatFlags.wrongTemplate(e);
+        }
+    }
+}

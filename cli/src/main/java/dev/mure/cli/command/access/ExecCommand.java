@@ -1,0 +1,135 @@
+package dev.mure.cli.command.access;
+
+import com.google.protobuf.ByteString;
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.connect.DuplexStream;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.InterruptHooks;
+import dev.mure.cli.process.Terminal;
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.v1.ExecRequest;
+import dev.mure.v1.StartExec;
+import dev.mure.v1.TaskCommand;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Objects;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure exec}: a command in a running task, on whatever node it is. */
+public final class ExecCommand implements Command {
+    private static final int PART_BYTES = 1 << 14;
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[OPTIONS] SERVICE|TASK COMMAND [ARG...]", "Run a command in a running task.", "",
+                "Of a service the task is taken that has run for longest. The exit code is that of the command. What it"
+                        + " started ends with it, also when this client, a manager or the node's agent is killed.",
+                "", "Needs the rights of an admin. Managers log who ran what.")
+                .flag("-i", "--interactive", "Pass on standard input.")
+                .flag("-t", "--tty", "Give it a terminal.")
+                .list("-e", "--env", "KEY=VALUE", "Set a variable; KEY alone takes its value from here.")
+                .value("-u", "--user", "USER[:GROUP]", "Run it as that user.")
+                .value("-w", "--workdir", "PATH", "Run it in that folder.")
+                .stopAtFirstArgument()
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        List<String> arguments = flags.someArguments("SERVICE|TASK");
+        if (arguments.size() < 2) {
+            throw new UsageErrors("missing argument: COMMAND");
+        }
+        TaskCommand.Builder command = TaskCommand.newBuilder()
+                .addAllCommand(arguments.subList(1, arguments.size()))
+                .setInput(flags.isSet("--interactive"))
+                .setUser(Objects.requireNonNullElse(flags.value("--user"), ""))
+                .setDir(Objects.requireNonNullElse(flags.value("--workdir"), ""));
+        for (String variable : flags.values("--env")) {
+            String value = invocation.environment().variables().get(variable);
+            if (variable.indexOf('=') > 0) {
+                command.addEnv(variable);
+            } else if (value != null) {
+                command.addEnv(variable + "=" + value);
+            }
+        }
+        Terminal terminal = flags.isSet("--tty") && flags.isSet("--interactive")
+                ? Terminal.takeOver().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
+                        "the input device is not a terminal: leave out --tty"))
+                : null;
+        try (InterruptHooks.Registration _ =
+                invocation.environment().interrupts().before(() -> Terminal.giveBack(terminal))) {
+            if (flags.isSet("--tty")) {
+                command.setTerminal(terminal == null ? Terminal.sizeOfScreen() : terminal.size());
+            }
+            return run(invocation, ExecRequest.newBuilder()
+                    .setStart(StartExec.newBuilder().setTarget(arguments.getFirst()).setCommand(command))
+                    .build());
+        } finally {
+            Terminal.giveBack(terminal);
+        }
+    }
+
+    private static ExitCode run(Invocation invocation, ExecRequest first) {
+        try (DuplexStream<TaskOutput> stream = invocation.client().streams().exec(first)) {
+            if (first.getStart().getCommand().getInput()) {
+                Thread input = new Thread(() -> passInput(invocation.in(), stream), "mure-input");
+                input.setDaemon(true);
+                input.start();
+            }
+            if (first.getStart().getCommand().hasTerminal()) {
+                Terminal.onResize(size -> send(stream, TaskInput.newBuilder().setSize(size).build()));
+            }
+            for (TaskOutput output = stream.next(); output != null; output = stream.next()) {
+                switch (output.getKindCase()) {
+                    case DATA -> print(invocation.out(), output.getData());
+                    case ERROR_DATA -> print(invocation.err(), output.getErrorData());
+                    case EXIT_CODE -> {
+                        return ExitCode.ofProgram(output.getExitCode());
+                    }
+                    default -> {
+                        // Of a newer manager.
+                    }
+                }
+            }
+            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "the command ended without an exit code");
+        } catch (IOException e) {
+            throw new CommandException(ExitCode.OUTCOME_UNKNOWN,
+                    "the connection to the command was lost, which ended it: " + e.getMessage());
+        }
+    }
+
+    private static void print(PrintStream out, ByteString data) {
+        out.write(data.toByteArray(), 0, data.size());
+        out.flush();
+    }
+
+    private static void passInput(InputStream in, DuplexStream<TaskOutput> stream) {
+        byte[] part = new byte[PART_BYTES];
+        try {
+            for (int count = in.read(part); count >= 0; count = in.read(part)) {
+                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(part, 0, count)).build());
+            }
+        } catch (IOException e) {
+            // As good as its end.
+        }
+        send(stream, TaskInput.newBuilder().setEnd(true).build());
+    }
+
+    private static void send(DuplexStream<TaskOutput> stream, TaskInput input) {
+        try {
+            stream.send(ExecRequest.newBuilder().setInput(input).build());
+        } catch (IOException e) {
+            // Whoever reads the stream finds out why.
+        }
+    }
+}

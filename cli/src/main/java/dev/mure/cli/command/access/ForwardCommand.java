@@ -1,0 +1,134 @@
+package dev.mure.cli.command.access;
+
+import com.google.protobuf.ByteString;
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.DuplexStream;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.v1.ForwardRequest;
+import dev.mure.v1.StartForward;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure forward}: a port of a task, as if it were on this machine. */
+public final class ForwardCommand implements Command {
+    private static final int MAX_PORT = 65_535;
+    private static final int PART_BYTES = 1 << 15;
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[OPTIONS] SERVICE|TASK [LOCAL:]PORT", "Reach a port of a running task from here.", "",
+                "Listens on 127.0.0.1 and passes each connection on to the task, published or not: a private database, say."
+                        + " Of a service each connection goes to the task that has run for longest. Ends with Ctrl-C.",
+                "", "Needs the rights of an admin. Managers log who connected.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        List<String> arguments = invocation.flags().someArguments("SERVICE|TASK");
+        if (arguments.size() != 2) {
+            throw new UsageErrors(arguments.size() < 2
+                    ? "missing argument: [LOCAL:]PORT"
+                    : "unexpected argument \"" + arguments.get(2) + "\"");
+        }
+        String ports = arguments.get(1);
+        int colon = ports.lastIndexOf(':');
+        int port = port(ports.substring(colon + 1), 1);
+        int local = colon < 0 ? port : port(ports.substring(0, colon), 0);
+        ForwardRequest first = ForwardRequest.newBuilder()
+                .setStart(StartForward.newBuilder().setTarget(arguments.getFirst()).setPort(port))
+                .build();
+        // Else a wrong name or port would be told only to whoever connects.
+        connect(invocation.client(), first).close();
+        try (ServerSocket server = new ServerSocket()) {
+            server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), local));
+            invocation.out().append("Forwarding from 127.0.0.1:").append(Integer.toString(server.getLocalPort()))
+                    .append(" to port ").append(Integer.toString(port)).append(" of ").append(arguments.getFirst())
+                    .append('\n').flush();
+            while (true) {
+                Socket socket = server.accept();
+                Thread.ofVirtual().name("mure-forward").start(() -> serve(invocation, first, socket));
+            }
+        } catch (IOException e) {
+            throw new CommandException(ExitCode.FAILURE, "can't listen on 127.0.0.1:" + local + " (" + e.getMessage()
+                    + "): choose another one, " + (local + 1) % MAX_PORT + ":" + port + " for example");
+        }
+    }
+
+    private static int port(String text, int least) {
+        int port = Flags.count("PORT", text, MAX_PORT);
+        if (port < least) {
+            throw Flags.invalid("PORT", text, "a number from 1 to " + MAX_PORT);
+        }
+        return port;
+    }
+
+    /** Answered once the task has taken the connection. */
+    private static DuplexStream<TaskOutput> connect(ControlClient client, ForwardRequest first) {
+        DuplexStream<TaskOutput> stream = client.streams().forward(first);
+        try {
+            if (stream.next() != null) {
+                return stream;
+            }
+            throw new IOException("it ended at once");
+        } catch (IOException e) {
+            stream.close();
+            throw new CommandException(ExitCode.UNREACHABLE, "no connection to the task: " + e.getMessage());
+        } catch (RuntimeException e) {
+            stream.close();
+            throw e;
+        }
+    }
+
+    private static void serve(Invocation invocation, ForwardRequest first, Socket socket) {
+        try (socket; DuplexStream<TaskOutput> stream = connect(invocation.client(), first)) {
+            Thread input = Thread.ofVirtual().name("mure-forward-input").start(() -> passInput(socket, stream));
+            for (TaskOutput output = stream.next(); output != null; output = stream.next()) {
+                if (output.getEnd()) {
+                    socket.shutdownOutput();
+                } else {
+                    output.getData().writeTo(socket.getOutputStream());
+                }
+            }
+            input.join();
+        } catch (CommandException e) {
+            invocation.err().append("mure: ").append(e.getMessage()).append('\n').flush();
+        } catch (IOException e) {
+            // One end has closed the connection, and so does the other now.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void passInput(Socket socket, DuplexStream<TaskOutput> stream) {
+        byte[] part = new byte[PART_BYTES];
+        try {
+            InputStream in = socket.getInputStream();
+            for (int count = in.read(part); count >= 0; count = in.read(part)) {
+                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(part, 0, count)).build());
+            }
+            send(stream, TaskInput.newBuilder().setEnd(true).build());
+            stream.end();
+        } catch (IOException e) {
+            stream.close();
+        }
+    }
+
+    private static void send(DuplexStream<TaskOutput> stream, TaskInput input) throws IOException {
+        stream.send(ForwardRequest.newBuilder().setInput(input).build());
+    }
+}

@@ -1,0 +1,36 @@
+package dev.mure.cli.command.doctor;
+
+import dev.mure.node.NetworkTools;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** What agents need to give services networks. */
+final class NetworkChecks {
+
+    private NetworkChecks() {}
+
+    /** @param root of the machine's files */
+    static Diagnosis look(Path root) {
+        NetworkTools machine = new NetworkTools(root);
+        boolean kernelHasIt = machine.kernelHasWireGuard();
+        Map<String, String> packages = new LinkedHashMap<>();
+        packages.put("ip", "iproute2");
+        packages.put("nft", "nftables");
+        packages.put("wg", "wireguard-tools");
+        packages.put("conntrack", "conntrack");
+        if (!kernelHasIt) {
+            packages.put("wireguard-go", "wireguard-go");
+        }
+        packages.keySet().removeIf(program -> machine.find(program).isPresent());
+        if (!packages.isEmpty()) {
+            return new Diagnosis("networks",
+                    "services can't have them without " + String.join(", ", packages.keySet()),
+                    new PackageManager(root).install(packages.values()));
+        }
+        return kernelHasIt || Files.exists(root.resolve("dev/net/tun"))
+                ? Diagnosis.well("networks", "what services need for them is installed")
+                : new Diagnosis("networks", "the kernel has neither WireGuard nor /dev/net/tun", "modprobe tun");
+    }
+}

@@ -1,0 +1,109 @@
+package dev.mure.cli.command.events;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FilterFlag;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.FormatFlags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.ResumedStream;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.docker.EventDocument;
+import dev.mure.node.template.JsonTreeWriter;
+import dev.mure.node.template.Template;
+import dev.mure.v1.Event;
+import dev.mure.v1.Label;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure events}: a line for each, as Docker prints them. */
+public final class EventsCommand implements Command {
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSSSSXXX");
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[OPTIONS]",
+                "Print what happens to services, nodes, secrets, configs and networks, and who did it.", "",
+                "Goes on until it is ended, or until --until. The managers keep the events of a day, at most 10,000.")
+                .value("--since", "TIME", "Begin with those of that time: 2026-01-02T13:23:37Z, seconds since 1970, or"
+                        + " 42m for 42 minutes ago. Default: now.")
+                .value("--until", "TIME", "End there. 0s prints what there is and ends.")
+                .list("-f", "--filter", "KEY=VALUE",
+                        "Print only what matches: " + String.join(", ", EventDocument.FILTERS)
+                                + ". May be repeated.")
+                .value("--format", "FORMAT", "'json' or a template such as '{{.Type}} {{.Action}} {{.Actor.ID}}'.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        flags.noArguments();
+        Function<Event, String> line = line(flags.value("--format"));
+        WatchEventsRequest.Builder request = WatchEventsRequest.newBuilder();
+        FilterFlag filters = new FilterFlag(flags, EventDocument.FILTERS.toArray(String[]::new));
+        for (String key : EventDocument.FILTERS) {
+            filters.of(key).forEach(value -> request.addFilters(Label.newBuilder().setKey(key).setValue(value)));
+        }
+        Instant now = invocation.environment().time().now();
+        if (flags.has("--since")) {
+            request.setSince(flags.time("--since", now));
+        }
+        if (flags.has("--until")) {
+            request.setUntil(flags.time("--until", now));
+        }
+        ControlClient client = invocation.client();
+        new ResumedStream(client, invocation.environment().time()).read(
+                tries -> client.streams().watchEvents(request.build(), tries),
+                answer -> print(answer, line, invocation, request));
+        return ExitCode.OK;
+    }
+
+    private static void print(WatchEventsResponse answer, Function<Event, String> line, Invocation invocation,
+            WatchEventsRequest.Builder next) {
+        for (Event event : answer.getEventsList()) {
+            invocation.out().append(line.apply(event)).append('\n');
+        }
+        invocation.out().flush();
+        next.setAfterIndex(answer.getIndex());
+    }
+
+    private static Function<Event, String> line(@Nullable String format) {
+        if (format == null || format.isEmpty()) {
+            return EventsCommand::text;
+        }
+        if (format.equals("json")) {
+            return event -> JsonTreeWriter.compact(EventDocument.of(event));
+        }
+        try {
+            Template template = Template.parse(format, EventDocument.of(Event.getDefaultInstance()));
+            return event -> filledIn(template, event);
+        } catch (IllegalArgumentException e) {
+            throw FormatFlags.wrongTemplate(e);
+        }
+    }
+
+    private static String filledIn(Template template, Event event) {
+        try {
+            return template.render(EventDocument.of(event));
+        } catch (IllegalArgumentException e) {
+            throw FormatFlags.wrongTemplate(e);
+        }
+    }
+
+    private static String text(Event event) {
+        Instant at = Instant.ofEpochSecond(event.getAt().getSeconds(), event.getAt().getNanos());
+        return TIME.format(at.atZone(ZoneId.systemDefault())) + ' ' + event.getType() + ' ' + event.getAction() + ' '
+                + event.getId() + event.getAttributesList().stream()
+                        .map(attribute -> attribute.getKey() + '=' + attribute.getValue())
+                        .collect(Collectors.joining(", ", " (", ")"));
+    }
+}

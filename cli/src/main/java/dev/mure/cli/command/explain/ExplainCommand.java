@@ -1,0 +1,67 @@
+package dev.mure.cli.command.explain;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.InspectFlags;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.format.ExplanationText;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.ExplainRequest;
+import dev.mure.v1.ExplainResponse;
+import dev.mure.v1.Explanation;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure explain}: as much as fits on a screen. */
+public final class ExplainCommand implements Command {
+    /** With more troubles than that each is told in short. */
+    private static final int MOST_WHOLE = 3;
+    private static final int MOST = 8;
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[OPTIONS] [SERVICE|STACK|TASK|NODE...]",
+                "Say why something does not run, and what to do next.", "",
+                "Without an argument: everything in the cluster that is not as wanted. A task is named by its id or as web.2.")
+                .value("--format", "FORMAT", "'json' or a template such as '{{.Name}} {{.Cause}}'.")
+                .footer("", "'mure help troubleshooting' lists all causes.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        ExplainResponse response =
+                invocation.client().call(ExplainRequest.newBuilder().addAllSubjects(flags.arguments()).build(),
+                        ExplainResponse.getDefaultInstance());
+        List<Explanation> found = response.getExplanationsList();
+        if (flags.value("--format") != null) {
+            List<Object> documents = new ArrayList<>();
+            found.forEach(one -> documents.add(ExplanationText.document(one)));
+            InspectFlags.print(invocation, documents);
+            return ExitCode.OK;
+        }
+        if (found.isEmpty()) {
+            invocation.out()
+                    .append(flags.arguments().isEmpty() ? "" : String.join(", ", flags.arguments()) + ": ")
+                    .append("all is as wanted\n");
+            return ExitCode.OK;
+        }
+        boolean whole = found.size() <= MOST_WHOLE;
+        for (Explanation one : found.subList(0, Math.min(MOST, found.size()))) {
+            for (String line : whole ? ExplanationText.whole(one) : ExplanationText.brief(one)) {
+                invocation.out().append(line).append('\n');
+            }
+        }
+        int more = Math.max(0, found.size() - MOST) + response.getLeftOut();
+        if (more > 0) {
+            invocation.out().append("and " + more + " more\n");
+        }
+        if (!whole) {
+            invocation.out().append("See 'mure explain NAME' for all that is known of one.\n");
+        }
+        return ExitCode.OK;
+    }
+}

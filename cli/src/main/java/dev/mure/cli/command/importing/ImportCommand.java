@@ -1,0 +1,71 @@
+package dev.mure.cli.command.importing;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.importing.plan.SwarmInventory;
+import dev.mure.cli.connect.Endpoint;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.TimeSource;
+import dev.mure.cli.process.UsageErrors;
+import java.nio.file.Path;
+import java.time.Duration;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure import}. */
+public final class ImportCommand implements Command {
+
+    private static final String UNIX = "unix://";
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs
+                .command("--from ADDRESS [OPTIONS] [SERVICE|STACK...]",
+                        "Move the services of a running Docker Swarm to Mure, or back.")
+                .value("--from", "ADDRESS", "Engine of a manager of the swarm: unix:///var/run/docker.sock.")
+                .flag("--plan", "Say what would move and what is in the way, and change nothing.")
+                .flag("--back", "Take services back to the swarm, with the data written since.")
+                .flag("--force", "Accept what the plan says would be lost or different.")
+                .flag("--with-registry-auth",
+                        "Give the nodes your logins for the images' registries, as 'docker login' keeps them.")
+                .value("--timeout", "DURATION",
+                        "How long tasks may take to be prepared, to stop and to run, each. Default: 5m.")
+                .footer("",
+                        "Without names all services move. Those that share a network move together. What does not come up in"
+                                + " Mure goes back by itself. A command that was cut off goes on when it is typed again.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        TimeSource time = invocation.environment().time();
+        StepWaiter waiting = new StepWaiter(timeout(flags), time, invocation.out());
+        SourceSwarm source = new SourceSwarm(engine(flags), time);
+        SwarmInventory swarm = source.read();
+        ImportRun run = new ImportRun(invocation, new StepExecutor(source, new TargetCluster(invocation), swarm, waiting));
+        return flags.isSet("--back") ? run.back(flags.arguments()) : run.forth(flags.arguments());
+    }
+
+    private static Duration timeout(Flags flags) {
+        Duration timeout = flags.has("--timeout") ? flags.duration("--timeout") : TIMEOUT;
+        if (timeout.toSeconds() < 1 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+            throw Flags.invalid("--timeout", String.valueOf(flags.value("--timeout")), "a duration from 1s to 24h");
+        }
+        return timeout;
+    }
+
+    /** There is no default: {@code DOCKER_HOST} may well name Mure by now. */
+    private static Endpoint.UnixSocket engine(Flags flags) {
+        String from = flags.value("--from");
+        if (from == null) {
+            throw new UsageErrors("missing flag: --from, on a manager of the swarm usually unix:///var/run/docker.sock");
+        }
+        if (!from.startsWith(UNIX) || from.equals(UNIX) || from.indexOf('\0') >= 0) {
+            throw Flags.invalid("--from", from, "unix://PATH, the engine's socket on a manager of the swarm");
+        }
+        return new Endpoint.UnixSocket(Path.of(from.substring(UNIX.length())));
+    }
+}

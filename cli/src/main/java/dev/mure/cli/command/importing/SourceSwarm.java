@@ -1,0 +1,197 @@
+package dev.mure.cli.command.importing;
+
+import dev.mure.cli.command.importing.plan.SwarmInventory;
+import dev.mure.cli.connect.Endpoint;
+import dev.mure.cli.connect.EngineClient;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.TimeSource;
+import dev.mure.docker.JsonObjectReader;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.swarm.SwarmResponses;
+import dev.mure.docker.swarm.SwarmResponses.Reader;
+import dev.mure.docker.swarm.SwarmNetwork;
+import dev.mure.docker.swarm.SwarmNode;
+import dev.mure.docker.swarm.SwarmService;
+import dev.mure.docker.swarm.SwarmTask;
+import dev.mure.docker.swarm.UnreadableService;
+import dev.mure.node.Deadline;
+import dev.mure.v1.CreateFileRequest;
+import dev.mure.v1.NetworkAttachment;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The Docker Swarm that services come from, at the engine of one of its managers. */
+final class SourceSwarm {
+
+    /** Swarm takes up to half a minute to find a new leader. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration PAUSE = Duration.ofMillis(250);
+    /** How an engine words what passes: it has the status 500 for these and for much that does not. */
+    private static final Pattern PASSING =
+            Pattern.compile("out of sequence|leader|DeadlineExceeded|deadline exceeded|Unavailable");
+    private static final int OK = 200;
+
+    private final Endpoint.UnixSocket engine;
+    private final TimeSource time;
+
+    SourceSwarm(Endpoint.UnixSocket engine, TimeSource time) {
+        this.engine = engine;
+        this.time = time;
+    }
+
+    /** All that a plan needs. */
+    SwarmInventory read() {
+        requireManager();
+        List<UnreadableService> unreadable = new ArrayList<>();
+        List<SwarmService> services =
+                list("/services", json -> service(json, unreadable)).stream().flatMap(Optional::stream).toList();
+        Map<String, SwarmNetwork> networks = new HashMap<>();
+        // One by one: the list has the engine's own "host" in place of the one that services name.
+        Stream.concat(unreadable.stream().flatMap(service -> service.networks().stream()),
+                services.stream().flatMap(service -> service.spec().getTask().getNetworksList().stream())
+                        .map(NetworkAttachment::getTarget))
+                .forEach(target -> networks.computeIfAbsent(target,
+                        id -> one("/networks/" + encoded(id), SwarmNetwork::of)));
+        return new SwarmInventory(engine.toString(), list("/nodes", SwarmNode::of), services,
+                list("/tasks", SwarmTask::of).stream().collect(Collectors.groupingBy(SwarmTask::serviceId)), networks,
+                files("/configs"), files("/secrets"), List.copyOf(unreadable));
+    }
+
+    private static Optional<SwarmService> service(JsonObjectReader json, List<UnreadableService> unreadable)
+            throws InvalidFieldException {
+        try {
+            return Optional.of(new SwarmService(json));
+        } catch (InvalidFieldException e) {
+            unreadable.add(UnreadableService.of(json, e));
+            return Optional.empty();
+        }
+    }
+
+    private void requireManager() {
+        if (one("/version", SourceSwarm::isMure)) {
+            throw failure("is Mure itself: name the socket of Docker's engine, usually unix:///var/run/docker.sock");
+        }
+        String trouble = one("/info", info -> switch (info.object("Swarm").text("LocalNodeState")) {
+            case "inactive", "" -> "is in no swarm: run this on a manager of the swarm";
+            case "locked" -> "is locked: 'docker swarm unlock' comes first";
+            default -> info.object("Swarm").isTrue("ControlAvailable")
+                    ? ""
+                    : "is a worker: run this on a manager of the swarm";
+        });
+        if (!trouble.isEmpty()) {
+            throw failure(trouble);
+        }
+    }
+
+    private static boolean isMure(JsonObjectReader version) throws InvalidFieldException {
+        for (JsonObjectReader component : version.objects("Components")) {
+            if (component.text("Name").equals("Mure")) {
+                return true;
+            }
+        }
+        return version.object("Platform").text("Name").equals("Mure");
+    }
+
+    private Map<String, CreateFileRequest> files(String path) {
+        return list(path, SwarmResponses::file).stream()
+                .collect(Collectors.toMap(CreateFileRequest::getName, file -> file));
+    }
+
+    /** The service as it is now. */
+    SwarmService current(SwarmService service) {
+        return one("/services/" + encoded(service.id()), SwarmService::new);
+    }
+
+    List<SwarmTask> tasksOf(SwarmService service) {
+        return list("/tasks?filters=" + encoded("{\"service\":[\"" + service.id() + "\"]}"), SwarmTask::of);
+    }
+
+    /**
+     * Changes a service. It is read anew for each try, so a change whose answer was lost is not made twice.
+     *
+     * @param change gives the next spec, or none if the service is to stay as it is
+     */
+    void update(SwarmService service, Function<SwarmService, Optional<String>> change) {
+        String _ = patiently(() -> {
+            SwarmService now = current(service);
+            return change.apply(now)
+                    .map(spec -> ask("POST", "/services/" + encoded(now.id()) + "/update?version=" + now.version(),
+                            spec))
+                    .orElse(new EngineClient.Answer(OK, ""));
+        });
+    }
+
+    private <T> T one(String path, Reader<T> reader) {
+        try {
+            return SwarmResponses.one(patiently(() -> ask("GET", path, "")), reader);
+        } catch (InvalidFieldException e) {
+            throw unreadable(path, e);
+        }
+    }
+
+    private <T> List<T> list(String path, Reader<T> reader) {
+        try {
+            return SwarmResponses.list(patiently(() -> ask("GET", path, "")), reader);
+        } catch (InvalidFieldException e) {
+            throw unreadable(path, e);
+        }
+    }
+
+    private String patiently(Supplier<EngineClient.Answer> exchange) {
+        Deadline end = Deadline.in(TIMEOUT, time::nanoTime);
+        while (true) {
+            EngineClient.Answer answer = exchange.get();
+            if (answer.status() == OK) {
+                return answer.body();
+            }
+            String message = message(answer);
+            if (end.isOver() || !PASSING.matcher(message).find()) {
+                throw failure("says: " + message);
+            }
+            time.pause(PAUSE);
+        }
+    }
+
+    private static String message(EngineClient.Answer answer) {
+        String status = "HTTP status " + answer.status();
+        try {
+            return SwarmResponses.one(answer.body(), error -> error.has("message") ? error.text("message") : status);
+        } catch (InvalidFieldException e) {
+            return status;
+        }
+    }
+
+    private EngineClient.Answer ask(String method, String path, String json) {
+        try {
+            return EngineClient.ask(engine, method, path, json);
+        } catch (IOException e) {
+            throw new CommandException(ExitCode.UNREACHABLE,
+                    "cannot reach Docker's engine at " + engine + ": " + e.getMessage());
+        }
+    }
+
+    private CommandException unreadable(String path, InvalidFieldException e) {
+        return failure("answers " + path + " with what can't be read: " + e.getMessage());
+    }
+
+    private CommandException failure(String words) {
+        return new CommandException(ExitCode.FAILURE, engine + " " + words);
+    }
+
+    private static String encoded(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+}

@@ -1,0 +1,59 @@
+package dev.mure.cli.command.importing;
+
+import dev.mure.cli.command.importing.plan.ServiceMove;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.BrokenPipeException;
+import dev.mure.cli.process.TimeSource;
+import dev.mure.node.Deadline;
+import dev.mure.node.template.GoDuration;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Waits for one part of a step, and tells the user how far it is. */
+record StepWaiter(Duration limit, TimeSource time, PrintStream out) {
+
+    /** Short, since nobody answers clients during some of these waits. */
+    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Duration SILENCE = Duration.ofSeconds(10);
+
+    void say(String line) {
+        try {
+            out.append("  ").append(line).append('\n').flush();
+        } catch (BrokenPipeException | CommandException e) {
+            // That nobody reads it is no reason to leave services stopped.
+        }
+    }
+
+    /** With the time on top that the tasks of these services may take to end. */
+    StepWaiter forStopOf(List<ServiceMove> moves) {
+        long grace = moves.stream()
+                .mapToLong(move -> move.service().spec().getTask().getContainer().getStopGracePeriod().getSeconds())
+                .max().orElse(0);
+        return new StepWaiter(limit.plusSeconds(grace), time, out);
+    }
+
+    /**
+     * Returns when nothing is missing any more.
+     *
+     * @throws StepFailedException if something still is at the limit
+     */
+    void untilNo(Supplier<Optional<String>> missing) {
+        Deadline end = Deadline.in(limit, time::nanoTime);
+        Deadline silence = Deadline.in(SILENCE, time::nanoTime);
+        String told = "";
+        for (Optional<String> reason = missing.get(); reason.isPresent(); reason = missing.get()) {
+            if (end.isOver()) {
+                throw new StepFailedException(reason.get() + " (after " + GoDuration.print(limit) + "; --timeout gives more time)");
+            }
+            if (silence.isOver() && !reason.get().equals(told)) {
+                told = reason.get();
+                silence = Deadline.in(SILENCE, time::nanoTime);
+                say("waiting: " + told);
+            }
+            time.pause(PAUSE);
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package dev.mure.cli.command.importing;
+
+import com.google.protobuf.ByteString;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.importing.plan.ImportDependencies;
+import dev.mure.cli.command.importing.plan.ImportPlan;
+import dev.mure.cli.command.importing.plan.ServiceMove;
+import dev.mure.cli.command.importing.plan.MureInventory;
+import dev.mure.cli.command.importing.plan.ImportStep;
+import dev.mure.cli.command.importing.plan.SwarmInventory;
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.ControlException;
+import dev.mure.docker.swarm.SwarmNetwork;
+import dev.mure.node.registry.RegistryName;
+import dev.mure.v1.AdvanceImportRequest;
+import dev.mure.v1.AdvanceImportResponse;
+import dev.mure.v1.Arrival;
+import dev.mure.v1.CreateFileRequest;
+import dev.mure.v1.CreateFileResponse;
+import dev.mure.v1.CreateNetworkRequest;
+import dev.mure.v1.CreateNetworkResponse;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.FileKind;
+import dev.mure.v1.FileView;
+import dev.mure.v1.ImportView;
+import dev.mure.v1.ListFilesRequest;
+import dev.mure.v1.ListFilesResponse;
+import dev.mure.v1.ListImportsRequest;
+import dev.mure.v1.ListImportsResponse;
+import dev.mure.v1.ListNetworksRequest;
+import dev.mure.v1.ListNetworksResponse;
+import dev.mure.v1.ListNodesRequest;
+import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NetworkView;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeView;
+import dev.mure.v1.PlanImportResponse;
+import dev.mure.v1.RegistryLogin;
+import dev.mure.v1.RemoveNetworkRequest;
+import dev.mure.v1.RemoveNetworkResponse;
+import dev.mure.v1.RemoveServiceRequest;
+import dev.mure.v1.RemoveServiceResponse;
+import dev.mure.v1.RequestId;
+import dev.mure.v1.UpdateNodeRequest;
+import dev.mure.v1.UpdateNodeResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The cluster that services go to. */
+final class TargetCluster {
+
+    private final Invocation invocation;
+    private final ControlClient client;
+    /** The newest state index that was read. */
+    private long index;
+
+    TargetCluster(Invocation invocation) {
+        this.invocation = invocation;
+        this.client = invocation.client();
+    }
+
+    /** All that a plan for that swarm needs. */
+    MureInventory read(SwarmInventory swarm) {
+        List<Node> nodes = client.call(ListNodesRequest.getDefaultInstance(), ListNodesResponse.getDefaultInstance())
+                .getNodesList().stream().map(NodeView::getNode).toList();
+        return new MureInventory(nodes,
+                imports().filter(view -> !view.getRemoved())
+                        .collect(Collectors.toMap(view -> view.getArrival().getSwarmServiceId(), view -> view,
+                                (one, _) -> one)),
+                networks().map(NetworkView::getNetwork)
+                        .collect(Collectors.toMap(NamedObject::getName, NamedObject::getNetwork)),
+                names(FileKind.FILE_KIND_CONFIG).filter(swarm.configs()::containsKey)
+                        .collect(Collectors.toMap(name -> name, this::content)),
+                names(FileKind.FILE_KIND_SECRET).collect(Collectors.toSet()));
+    }
+
+    private Stream<String> names(FileKind kind) {
+        return client.call(ListFilesRequest.newBuilder().setKind(kind).build(), ListFilesResponse.getDefaultInstance())
+                .getFilesList().stream().map(FileView::getName);
+    }
+
+    private ByteString content(String config) {
+        return client.call(
+                ListFilesRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG).addFiles(config).setWithData(true)
+                        .build(),
+                ListFilesResponse.getDefaultInstance()).getFiles(0).getData();
+    }
+
+    private Stream<NetworkView> networks() {
+        return client.call(ListNetworksRequest.getDefaultInstance(), ListNetworksResponse.getDefaultInstance())
+                .getNetworksList().stream();
+    }
+
+    private Stream<ImportView> imports() {
+        ListImportsResponse all =
+                client.call(ListImportsRequest.getDefaultInstance(), ListImportsResponse.getDefaultInstance());
+        index = all.getIndex();
+        return all.getImportsList().stream();
+    }
+
+    /** What there is of them here, also what was removed and has not ended. */
+    List<ImportView> importsOf(List<ServiceMove> moves) {
+        Set<String> ids = moves.stream().map(move -> move.service().id()).collect(Collectors.toSet());
+        return imports().filter(view -> ids.contains(view.getArrival().getSwarmServiceId())).toList();
+    }
+
+    /** Adds what the managers have against a plan to its findings. */
+    void tryOut(ImportPlan plan) {
+        for (ImportStep step : plan.steps()) {
+            PlanImportResponse tried = client.call(step.trial(plan.labels()), PlanImportResponse.getDefaultInstance());
+            tried.getRefusalsList().forEach(plan.findings()::obstacle);
+            tried.getWarningsList().forEach(plan.findings()::note);
+        }
+    }
+
+    void label(UpdateNodeRequest node) {
+        client.call(node.toBuilder().setRequest(request()).build(), UpdateNodeResponse.getDefaultInstance());
+    }
+
+    /**
+     * Makes what a step needs, and its services, which are held.
+     *
+     * @param logins by registry
+     */
+    void create(ImportStep step, Map<String, RegistryLogin> logins) {
+        for (CreateNetworkRequest network : step.networks()) {
+            client.call(network.toBuilder().setRequest(request()).build(), CreateNetworkResponse.getDefaultInstance());
+        }
+        for (CreateFileRequest config : step.configs()) {
+            client.call(config.toBuilder().setRequest(request()).build(), CreateFileResponse.getDefaultInstance());
+        }
+        for (CreateServiceRequest service : step.services()) {
+            CreateServiceRequest.Builder creation = service.toBuilder().setRequest(request());
+            Optional.ofNullable(logins.get(registryOf(service))).ifPresent(creation::setRegistryLogin);
+            client.call(creation.build(), CreateServiceResponse.getDefaultInstance());
+        }
+    }
+
+    static String registryOf(CreateServiceRequest service) {
+        return RegistryName.of(service.getSpec().getTask().getContainer().getImage());
+    }
+
+    void advance(List<ServiceMove> moves, Arrival.Phase phase) {
+        client.call(
+                AdvanceImportRequest.newBuilder().addAllServiceIds(idsOf(moves)).setRequest(request()).setPhase(phase)
+                        .build(),
+                AdvanceImportResponse.getDefaultInstance());
+    }
+
+    /** Volumes stay. */
+    void remove(List<ServiceMove> moves) {
+        for (String id : idsOf(moves)) {
+            client.call(RemoveServiceRequest.newBuilder().setRequest(request()).setService(id).build(),
+                    RemoveServiceResponse.getDefaultInstance());
+        }
+    }
+
+    private List<String> idsOf(List<ServiceMove> moves) {
+        return importsOf(moves).stream().filter(view -> !view.getRemoved()).map(ImportView::getServiceId).toList();
+    }
+
+    /** Removes those that an import made and nobody is in: an engine has a name for one network only, and Swarm needs it again. */
+    void removeNetworks(List<SwarmNetwork> ofSwarm) {
+        List<String> names = ofSwarm.stream().map(SwarmNetwork::name).toList();
+        networks().filter(view -> view.getServicesCount() == 0)
+                .map(NetworkView::getNetwork)
+                .filter(network -> names.contains(network.getName())
+                        && network.getLabelsList().contains(ImportDependencies.IMPORTED))
+                .forEach(this::remove);
+    }
+
+    private void remove(NamedObject network) {
+        try {
+            client.call(RemoveNetworkRequest.newBuilder().setRequest(request()).setNetwork(network.getId()).build(),
+                    RemoveNetworkResponse.getDefaultInstance(), ControlClient.STOPPING);
+        } catch (ControlException e) {
+            // No reason to keep services waiting that run nowhere.
+            invocation.warn(List.of(e.getMessage()));
+        }
+    }
+
+    private RequestId request() {
+        return invocation.newRequest(index);
+    }
+}

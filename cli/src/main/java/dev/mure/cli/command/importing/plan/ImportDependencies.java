@@ -1,0 +1,118 @@
+package dev.mure.cli.command.importing.plan;
+
+import com.google.protobuf.ByteString;
+import dev.mure.docker.swarm.SwarmNetwork;
+import dev.mure.docker.swarm.SwarmService;
+import dev.mure.node.ShellQuoting;
+import dev.mure.v1.ConfigReference;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.CreateFileRequest;
+import dev.mure.v1.CreateNetworkRequest;
+import dev.mure.v1.FileKind;
+import dev.mure.v1.Label;
+import dev.mure.v1.Network;
+import dev.mure.v1.SecretReference;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** The networks, configs and secrets that services need in Mure. What is there already is used. */
+public final class ImportDependencies {
+
+    /** Marks the networks that an import made: the way back removes no others. */
+    public static final Label IMPORTED = Label.newBuilder().setKey("mure.imported").setValue("true").build();
+
+    private final SwarmInventory swarm;
+    private final MureInventory mure;
+    private final PlanFindings findings;
+    /** One may be used in several steps. */
+    private final Set<String> plannedConfigs = new HashSet<>();
+
+    ImportDependencies(SwarmInventory swarm, MureInventory mure, PlanFindings findings) {
+        this.swarm = swarm;
+        this.mure = mure;
+        this.findings = findings;
+    }
+
+    /** Those to make. */
+    List<CreateNetworkRequest> networks(List<SwarmService> services) {
+        List<SwarmNetwork> used = services.stream().flatMap(service -> swarm.networksOf(service).stream())
+                .filter(SwarmNetwork::isOverlay).distinct().toList();
+        used.forEach(this::check);
+        // Mure cuts a range into a part for each node, for which Swarm's /24 is too small. A free one also clashes with nothing.
+        return used.stream().filter(network -> !mure.networks().containsKey(network.name()))
+                .map(network -> CreateNetworkRequest.newBuilder()
+                        .setName(network.name())
+                        .addAllLabels(network.labels())
+                        .addLabels(IMPORTED)
+                        .setNetwork(network.network().toBuilder().clearSubnet())
+                        .build())
+                .toList();
+    }
+
+    private void check(SwarmNetwork network) {
+        String subject = "network " + network.name();
+        Network ours = mure.networks().get(network.name());
+        if (ours == null) {
+            findings.note(subject + " gets other addresses than " + network.network().getSubnet());
+        } else if (ours.getInternal() != network.network().getInternal()) {
+            findings.obstacle(subject + " is in Mure already, and only one of the two is internal: mure network rm "
+                    + network.name());
+        }
+        if (network.ipv6()) {
+            findings.risk(subject + " will have no IPv6");
+        }
+        if (network.network().getAttachable()) {
+            findings.note(subject
+                    + ": containers that joined it by hand stay in the swarm's, and reach its services no longer");
+        }
+    }
+
+    /** Those to make. */
+    List<CreateFileRequest> configs(List<SwarmService> services) {
+        List<CreateFileRequest> missing = new ArrayList<>();
+        for (CreateFileRequest config : used(services, swarm.configs(),
+                container -> container.getConfigsList().stream().map(ConfigReference::getConfigName))) {
+            ByteString ours = mure.configs().get(config.getName());
+            if (ours == null && plannedConfigs.add(config.getName())) {
+                missing.add(config.toBuilder().setKind(FileKind.FILE_KIND_CONFIG).build());
+            } else if (ours != null && !ours.equals(config.getData())) {
+                findings.risk("config " + config.getName() + " is in Mure already, with other content: mure config rm "
+                        + config.getName());
+            }
+        }
+        return missing;
+    }
+
+    void checkSecrets(List<SwarmService> services) {
+        for (CreateFileRequest secret : used(services, swarm.secrets(),
+                container -> container.getSecretsList().stream().map(SecretReference::getSecretName))) {
+            if (mure.secrets().contains(secret.getName())) {
+                findings.note("secret " + secret.getName() + ": the one in Mure is used");
+            } else {
+                findings.obstacle("secret " + secret.getName() + " can't be read from the swarm: " + creation(secret));
+            }
+        }
+    }
+
+    private static String creation(CreateFileRequest secret) {
+        StringBuilder command = new StringBuilder("mure secret create ");
+        for (Label label : secret.getLabelsList()) {
+            command.append("--label ").append(ShellQuoting.quoted(label.getKey() + "=" + label.getValue())).append(' ');
+        }
+        if (!secret.getTemplateDriver().isEmpty()) {
+            command.append("--template-driver ").append(ShellQuoting.quoted(secret.getTemplateDriver())).append(' ');
+        }
+        return command.append(secret.getName()).append(" FILE").toString();
+    }
+
+    private static List<CreateFileRequest> used(List<SwarmService> services, Map<String, CreateFileRequest> files,
+            Function<ContainerSpec, Stream<String>> names) {
+        return services.stream().map(service -> service.spec().getTask().getContainer()).flatMap(names).distinct()
+                .flatMap(name -> Stream.ofNullable(files.get(name))).toList();
+    }
+}

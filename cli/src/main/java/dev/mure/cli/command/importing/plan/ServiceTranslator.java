@@ -1,0 +1,89 @@
+package dev.mure.cli.command.importing.plan;
+
+import dev.mure.docker.TaggedImage;
+import dev.mure.v1.Arrival;
+import dev.mure.v1.ConfigReference;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.Node;
+import dev.mure.v1.Placement;
+import dev.mure.v1.PlacementPreference;
+import dev.mure.v1.SecretReference;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The request that makes a service of the swarm in Mure: names in place of the swarm's ids, and exactly the image that runs. */
+final class ServiceTranslator {
+
+    private static final Pattern CONSTRAINT = Pattern.compile("\\s*([^\\s=!]+)\\s*([=!]=)\\s*(.*?)\\s*");
+    private static final String ENGINE_LABEL = "engine.labels.";
+
+    private final SwarmInventory swarm;
+    private final NodeMapping machines;
+    private final PlanFindings findings;
+
+    ServiceTranslator(SwarmInventory swarm, NodeMapping machines, PlanFindings findings) {
+        this.swarm = swarm;
+        this.machines = machines;
+        this.findings = findings;
+    }
+
+    CreateServiceRequest of(ServiceMove move) {
+        CreateServiceRequest.Builder request = CreateServiceRequest.newBuilder().setSpec(move.service().spec());
+        Arrival.Builder arrival = request.getArrivalBuilder().setSwarmServiceId(move.service().id());
+        move.nodeIds().forEach(node -> machines.inMure(node).map(Node::getId).ifPresent(arrival::addNodeIds));
+        ServiceSpec.Builder spec = request.getSpecBuilder();
+        // Fewer than in the swarm only where it has done its work, or an obstacle says why.
+        if (spec.hasReplicatedJob()) {
+            spec.clearUpdate().clearRollback().getReplicatedJobBuilder().setTotalCompletions(arrival.getNodeIdsCount());
+        } else if (spec.hasReplicated()) {
+            spec.getReplicatedBuilder().setReplicas(arrival.getNodeIdsCount());
+        }
+        TaskSpec.Builder task = spec.getTaskBuilder().clearForceUpdate();
+        task.getNetworksBuilderList().forEach(network -> network.setTarget(swarm.network(network.getTarget()).name()));
+        place(spec.getName(), task.getPlacementBuilder());
+        ContainerSpec.Builder container = task.getContainerBuilder();
+        container.getSecretsBuilderList().forEach(SecretReference.Builder::clearSecretId);
+        container.getConfigsBuilderList().forEach(ConfigReference.Builder::clearConfigId);
+        TaggedImage image = TaggedImage.of(container.getImage());
+        container.setImage(image.name());
+        return request.setImageChoice(image.choice()).setImageDigest(image.digest()).build();
+    }
+
+    private void place(String service, Placement.Builder placement) {
+        for (int i = 0; i < placement.getConstraintsCount(); i++) {
+            placement.setConstraints(i, constraint(service, placement.getConstraints(i)));
+        }
+        for (PlacementPreference.Builder preference : placement.getPreferencesBuilderList()) {
+            preference.getSpreadBuilder().setSpreadDescriptor(key(preference.getSpread().getSpreadDescriptor()));
+        }
+    }
+
+    private String constraint(String service, String text) {
+        Matcher parts = CONSTRAINT.matcher(text);
+        if (!parts.matches()) {
+            return text;
+        }
+        String key = key(parts.group(1));
+        String value = switch (key.toLowerCase(Locale.ROOT)) {
+            case "node.id" -> machines.inMure(parts.group(3)).map(Node::getId).orElse(parts.group(3));
+            case "node.hostname" -> machines.renamed(parts.group(3));
+            default -> parts.group(3);
+        };
+        if (key.equals(parts.group(1)) && value.equalsIgnoreCase(parts.group(3))) {
+            return text;
+        }
+        String ours = key + parts.group(2) + value;
+        findings.note(service + ": the constraint " + text + " becomes " + ours + "; write that in your files too");
+        return ours;
+    }
+
+    private static String key(String key) {
+        return key.toLowerCase(Locale.ROOT).startsWith(ENGINE_LABEL)
+                ? "node.labels." + NodeMapping.OF_ENGINE + key.substring(ENGINE_LABEL.length())
+                : key;
+    }
+}

@@ -1,0 +1,129 @@
+package dev.mure.cli.command.importing.plan;
+
+import dev.mure.docker.swarm.SwarmNode;
+import dev.mure.docker.swarm.SwarmService;
+import dev.mure.docker.swarm.SwarmTask;
+import dev.mure.node.template.TaskTemplate;
+import dev.mure.v1.Mount;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.ServiceSpec;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds out where a service runs in the swarm, and whether it would lose anything by moving. */
+final class SwarmServiceInspector {
+
+    private final SwarmInventory swarm;
+    private final NodeMapping machines;
+    private final PlanFindings findings;
+    private final SwarmService service;
+    private final ServiceSpec spec;
+    private final List<SwarmTask> tasks;
+    private final List<SwarmTask> running;
+
+    SwarmServiceInspector(SwarmInventory swarm, NodeMapping machines, PlanFindings findings, SwarmService service) {
+        this.swarm = swarm;
+        this.machines = machines;
+        this.findings = findings;
+        this.service = service;
+        this.spec = service.spec();
+        this.tasks = swarm.tasksOf(service);
+        this.running =
+                tasks.stream().filter(SwarmTask::runs).sorted(Comparator.comparingLong(SwarmTask::slot)).toList();
+    }
+
+    /** Empty if it stays in the swarm. */
+    Optional<ServiceMove> move() {
+        boolean finished = isFinished();
+        if (isJob() && !finished) {
+            findings.obstacle(about("this job is at work: wait until it is done"));
+            return Optional.empty();
+        }
+        if (finished && (spec.hasGlobal() || spec.hasGlobalJob())) {
+            findings.note(about("has done its work on each node and stays behind, since Mure would run it again"));
+            return Optional.empty();
+        }
+        if (finished) {
+            findings.note(about("has done its work, and comes with 0 replicas; to run it again: mure service scale "
+                    + service.name() + "=1"));
+        } else {
+            checkTasks();
+        }
+        List<String> nodes = running.stream().map(SwarmTask::nodeId).toList();
+        service.unknownFields()
+                .forEach(field -> findings.risk(about("Mure does not have " + field + ", and would run it without")));
+        spec.getTask().getContainer().getMountsList().forEach(mount -> check(mount, nodes));
+        return Optional.of(new ServiceMove(service, nodes, machines.names(nodes), finished));
+    }
+
+    private boolean isJob() {
+        return spec.hasReplicatedJob() || spec.hasGlobalJob();
+    }
+
+    /** Before there were jobs people wrote services that are not restarted, and many still do. */
+    boolean isFinished() {
+        RestartPolicy.Condition restart = spec.getTask().getRestart().getCondition();
+        boolean once = (restart == RestartPolicy.Condition.NONE || restart == RestartPolicy.Condition.ON_FAILURE)
+                && !service.isStopped() && tasks.stream().anyMatch(task -> task.state().equals("complete"));
+        return (isJob() || once) && tasks.stream().noneMatch(task -> task.isWanted() || task.isAlive());
+    }
+
+    /** Only a task that runs says where its data is, and only one on a node that answers can be seen to end. */
+    private void checkTasks() {
+        long wanted = spec.hasGlobal()
+                ? tasks.stream().filter(SwarmTask::isWanted).count()
+                : spec.getReplicated().getReplicas();
+        if (service.isUpdating()) {
+            findings.obstacle(about("its update in the swarm is not over: let it end, or "
+                    + swarm.docker("service rollback " + service.name())));
+        } else if (running.size() != wanted) {
+            findings.obstacle(about(running.size() + " of " + wanted + " tasks run in the swarm; mend that first: "
+                    + swarm.docker("service ps --no-trunc " + service.name())));
+        }
+        for (SwarmTask task : tasks) {
+            if (task.isAlive() && machines.inSwarm(task.nodeId()).filter(SwarmNode::ready).isEmpty()) {
+                findings.obstacle("node " + machines.name(task.nodeId())
+                        + " is down in the swarm, and may still run tasks: bring it back, or "
+                        + swarm.docker("node rm " + task.nodeId()));
+            }
+        }
+    }
+
+    private void check(Mount mount, List<String> nodes) {
+        String source = mount.getSource();
+        if (mount.getType() == Mount.Type.VOLUME && source.isEmpty()) {
+            findings.risk(about(
+                    "its volume at " + mount.getTarget() + " has no name, so its data goes with the swarm's task"));
+        } else if (mount.getType() == Mount.Type.VOLUME && nodes.isEmpty() && swarm.nodes().size() > 1) {
+            String line = about("runs nowhere, so the swarm does not say which node has volume " + source);
+            if (spec.getTask().getPlacement().getConstraintsCount() == 0) {
+                findings.risk(line + ": its next task may find an empty one");
+            } else {
+                findings.note(line + ": its constraints have to lead there");
+            }
+        } else if (source.endsWith("/docker.sock")) {
+            findings.note(
+                    about("at " + source + " it will see the services of Mure, and no longer those of the swarm"));
+        }
+        if (TaskTemplate.isValue(source)) {
+            checkTemplate(source, nodes);
+        }
+    }
+
+    private void checkTemplate(String source, List<String> nodes) {
+        boolean bySlot = source.contains(".Task.Slot");
+        boolean renumbered = !running.isEmpty() && running.getLast().slot() != running.size();
+        boolean renamed = nodes.stream().flatMap(node -> machines.inSwarm(node).stream())
+                .anyMatch(node -> !machines.name(node.id()).equals(node.hostname()));
+        if (source.contains(".Node.ID") || source.contains(".Service.ID") || (bySlot && renumbered)
+                || (source.contains(".Node.Hostname") && renamed)) {
+            findings.risk(about(source + " is filled in otherwise in Mure, so tasks would not find their data"));
+        }
+        PlacementRestorer.doubt(service, nodes).ifPresent(findings::risk);
+    }
+
+    private String about(String words) {
+        return service.name() + ": " + words;
+    }
+}

@@ -1,0 +1,48 @@
+package dev.mure.cli.command.importing.plan;
+
+import dev.mure.docker.swarm.SwarmNetwork;
+import dev.mure.docker.swarm.SwarmService;
+import dev.mure.docker.swarm.UnreadableService;
+import dev.mure.spec.InvalidSpecException;
+import dev.mure.spec.SpecValidation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds the services that Mure cannot run, whatever the state of the swarm. They stay there with all that share a network with them. */
+record UnsupportedServices(SwarmInventory swarm, NodeMapping machines) {
+
+    static String reason(UnreadableService service) {
+        return service.name() + ": Mure cannot read its spec: " + service.reason();
+    }
+
+    /** Returns a line for each reason why the group has to stay; none if it can move. */
+    List<String> reasons(List<SwarmService> group) {
+        List<String> reasons = new ArrayList<>();
+        List<SwarmNetwork> overlays = swarm.overlaysOf(group);
+        for (UnreadableService other : swarm.unreadable()) {
+            other.networks().stream().map(swarm::network).filter(overlays::contains).findFirst()
+                    .ifPresent(network -> reasons.add("network " + network.name() + " is shared with " + other.name()
+                            + ", whose spec Mure cannot read: " + other.reason()));
+        }
+        for (SwarmService service : group) {
+            if (!service.isParked()) {
+                swarm.networksOf(service).stream().filter(network -> !network.isOverlay() && !network.isBuiltIn())
+                        .forEach(network -> reasons.add("network " + network.name() + " has the driver "
+                                + network.driver() + ", which Mure lacks: take " + service.name() + " out of it"));
+                refusal(service).ifPresent(reasons::add);
+            }
+        }
+        return reasons;
+    }
+
+    private Optional<String> refusal(SwarmService service) {
+        ServiceMove move = new ServiceMove(service, List.of(), "", false);
+        try {
+            SpecValidation.check(new ServiceTranslator(swarm, machines, new PlanFindings()).of(move).getSpec());
+            return Optional.empty();
+        } catch (InvalidSpecException e) {
+            return Optional.of(service.name() + ": " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package dev.mure.cli.command.lab;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.CommandDispatcher;
+import dev.mure.cli.command.lab.keeper.LabDaemon;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.InterruptHooks;
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.lab.Distribution;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.LabFailure;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Objects;
+import picocli.CommandLine.Model.CommandSpec;
+
+/**
+ * {@code mure demo}: starts a lab, runs the script {@code demo.lab} in it, and leaves nothing behind.
+ *
+ * @param program runs the commands that are shown
+ */
+public record DemoCommand(CommandDispatcher program) implements Command {
+    private static final String SCRIPT = "demo.lab";
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[OPTIONS]",
+                "Show on this machine what Mure does: a cluster, updates, a killed leader.",
+                "",
+                "Runs a script in a lab of three managers and three agents, needs neither Docker nor root, and"
+                        + " cleans up after itself. Takes about a minute.")
+                .flag("--keep", "Leave the lab running and say how to talk to it.")
+                .flag("--quick", "Make no pauses for people who watch.")
+                .flag("--script", "Only print the script, which 'mure lab run' takes.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        flags.noArguments();
+        if (flags.isSet("--script") && flags.isSet("--keep")) {
+            throw new UsageErrors("--script starts no lab that --keep could keep: give one of them");
+        }
+        CliEnvironment environment = invocation.environment();
+        try {
+            String text = script(flags.isSet("--quick"));
+            if (flags.isSet("--script")) {
+                environment.out().append(text);
+                return ExitCode.OK;
+            }
+            Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandException(
+                    ExitCode.FAILURE, "the demo starts managers and agents: start it with the launcher bin/mure"));
+            NamedLab lab = new NamedLab("demo-" + ProcessHandle.current().pid(), false,
+                    environment.inside(environment.screen()));
+            LabDaemon.Setup setup = new LabDaemon.Setup(lab.name(), LabStart.USUAL, LabStart.USUAL, distribution);
+            say(lab, "Three managers and three agents are started, each a process of its own.");
+            if (flags.isSet("--keep")) {
+                showAndKeep(setup, lab, text, environment.interrupts());
+            } else {
+                LabDaemon.keepDuring(setup, environment.interrupts(), () -> show(lab, text));
+                say(lab, "That was it: all is stopped and removed. 'mure demo --script' prints what was done.");
+            }
+            return ExitCode.OK;
+        } catch (IOException | UncheckedIOException | LabFailure e) {
+            throw new CommandException(ExitCode.FAILURE, LabFailure.line(e));
+        }
+    }
+
+    private static String script(boolean quick) throws IOException {
+        try (InputStream template = Objects.requireNonNull(DemoCommand.class.getResourceAsStream(SCRIPT))) {
+            return new String(template.readAllBytes(), UTF_8)
+                    .replace("@PORT@", Integer.toString(FreePorts.next()))
+                    .replace("@DELAY@", quick ? "0s" : "1s")
+                    .replace("@WATCH@", quick ? "500ms" : "2s");
+        }
+    }
+
+    private void show(NamedLab lab, String script) {
+        ScriptRun.run(LabScript.parse(SCRIPT, script), lab, program);
+    }
+
+    /** Somebody who interrupts it wants no lab. After a failure it stays, to be looked at. */
+    private void showAndKeep(LabDaemon.Setup setup, NamedLab lab, String script, InterruptHooks interrupts)
+            throws IOException {
+        LabStart.inBackground(setup, interrupts);
+        String stop = "mure lab stop --name " + lab.name();
+        try (InterruptHooks.Registration _ = interrupts.before(() -> lab.ask(List.of(LabDaemon.STOP)))) {
+            lab.print(lab.ask(List.of(LabDaemon.WELCOME)));
+            show(lab, script);
+        } catch (CommandException e) {
+            throw new CommandException(ExitCode.FAILURE, e.getMessage() + "; the lab goes on until '" + stop + "'");
+        }
+        say(lab, """
+                The lab goes on. To talk to it, and to break it:
+                    export MURE_HOST=%s
+                    mure service ls
+                    mure lab kill leader --name %s
+                To stop it:
+                    %s""".formatted(lab.ask(List.of(LabDaemon.HOSTS)).text(), lab.name(), stop));
+    }
+
+    private static void say(NamedLab lab, String text) {
+        lab.environment().out().append("\n" + text + "\n").flush();
+    }
+}

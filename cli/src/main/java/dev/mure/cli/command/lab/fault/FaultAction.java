@@ -1,0 +1,116 @@
+package dev.mure.cli.command.lab.fault;
+
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.node.template.GoDuration;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Something that is done to a lab, or undone, as it was typed.
+ *
+ * @param nodes names, {@code leader} or {@code follower}
+ * @param others the other side of a cut; empty for all the rest
+ * @param time how long a pause lasts, zero for no end; how far a clock is ahead
+ */
+public record FaultAction(Kind kind, List<String> nodes, List<String> others, Duration time) {
+    public static final String LEADER = "leader";
+    public static final String FOLLOWER = "follower";
+
+    private static final Pattern NODE = Pattern.compile(LEADER + "|" + FOLLOWER + "|[ma][1-9][0-9]?");
+    private static final Duration FURTHEST = Duration.ofDays(3650);
+
+    /** The verbs. */
+    public enum Kind {
+        KILL("NODES", "Kill nodes with SIGKILL."),
+        PAUSE("NODES [DURATION]", "Make nodes stand still, for a time or until 'heal'."),
+        CUT("NODES [from NODES]", "Let nothing pass between nodes and others, or all the rest."),
+        CLOCK("NODES OFFSET", "Set clocks wrong, by +1h or -30m."),
+        DISK_FULL("MANAGERS", "Fill the disks of managers. Needs a lab that root started."),
+        HEAL("", "End all cuts and pauses, set clocks right and make room on disks."),
+        RESTART("[NODES]", "Start all that are dead, or kill and start the named ones.");
+
+        private final String synopsis;
+        private final String description;
+
+        Kind(String synopsis, String description) {
+            this.synopsis = synopsis;
+            this.description = description;
+        }
+
+        public static Optional<Kind> named(String verb) {
+            return Stream.of(values()).filter(kind -> kind.verb().equals(verb)).findFirst();
+        }
+
+        public String verb() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+
+        public String synopsis() {
+            return synopsis;
+        }
+
+        public String description() {
+            return description;
+        }
+    }
+
+    /** Reads a verb with its arguments. */
+    public static FaultAction parse(List<String> words) {
+        Kind kind = Kind.named(words.getFirst())
+                .orElseThrow(() -> new UsageErrors("unknown command '" + words.getFirst() + "'"));
+        int count = words.size() - 1;
+        boolean fits = switch (kind) {
+            case KILL, DISK_FULL -> count == 1;
+            case PAUSE -> count == 1 || count == 2;
+            case CUT -> count == 1 || (count == 3 && words.get(2).equals("from"));
+            case CLOCK -> count == 2;
+            case HEAL -> count == 0;
+            case RESTART -> count <= 1;
+        };
+        if (!fits) {
+            throw new UsageErrors(kind == Kind.HEAL
+                    ? "'heal' takes no arguments"
+                    : "expected '" + kind.verb() + " " + kind.synopsis + "', with commas between several nodes");
+        }
+        Duration time = Duration.ZERO;
+        if (count == 2) {
+            time = kind == Kind.CLOCK ? offset(words.get(2)) : pause(words.get(2));
+        }
+        return new FaultAction(kind, count > 0 ? nodes(words.get(1)) : List.of(),
+                count == 3 ? nodes(words.get(3)) : List.of(), time);
+    }
+
+    private static List<String> nodes(String text) {
+        List<String> nodes = List.of(text.split(",", -1));
+        if (!nodes.stream().allMatch(NODE.asMatchPredicate())) {
+            throw Flags.invalid("the nodes", text, "leader, follower or names such as m1,a2");
+        }
+        return nodes;
+    }
+
+    private static Duration pause(String text) {
+        return duration(text).filter(Duration::isPositive)
+                .orElseThrow(() -> Flags.invalid("the pause", text, GoDuration.EXPECTED));
+    }
+
+    private static Duration offset(String text) {
+        return duration(text.replaceFirst("^[+-]", ""))
+                .filter(time -> time.toNanosPart() == 0 && time.compareTo(FURTHEST) <= 0)
+                .map(time -> text.startsWith("-") ? time.negated() : time)
+                .orElseThrow(() -> Flags.invalid("the offset", text,
+                        "whole seconds up to ten years, such as +1h, -30m or 0"));
+    }
+
+    private static Optional<Duration> duration(String text) {
+        try {
+            return Optional.of(GoDuration.parse(text));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package dev.mure.cli.command.manual;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.CommandDispatcher;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.Installation;
+import dev.mure.cli.process.Screen;
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.docker.NameSuggestion;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure help}. */
+public final class HelpCommand implements Command {
+    private static final String LIST = "topics";
+    private static final int WIDEST = 100;
+
+    private final List<String> commands;
+    private final CommandDispatcher program;
+    private final Optional<Installation> installation;
+
+    /** @param commands the first words of all */
+    public HelpCommand(List<String> commands, CommandDispatcher program, Optional<Installation> installation) {
+        this.commands = commands;
+        this.program = program;
+        this.installation = installation;
+    }
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[COMMAND...|TOPIC]", "Print the help of a command, or a page of the manual.", "",
+                "'mure help topics' lists the pages. They are installed with Mure, and need no network.")
+                .footer("", "Example:", "  mure help on-call | less")
+                .stopAtFirstArgument()
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        List<String> words = invocation.flags().arguments();
+        // 'mure help on call' is meant well.
+        String topic = String.join("-", words);
+        HelpTopics topics = new HelpTopics(installation.map(Installation::docs));
+        // A page goes before a command of its name, which has --help.
+        if (words.isEmpty() || (commands.contains(words.getFirst()) && !topics.names().contains(topic))) {
+            return program.run(invocation.environment(),
+                    Stream.concat(words.stream(), Stream.of("--help")).toArray(String[]::new));
+        }
+        if (topics.names().contains(topic)) {
+            Screen screen = invocation.environment().screen();
+            invocation.out().append(MarkdownRenderer.of(topics.text(topic), Math.min(screen.columns(), WIDEST),
+                    link -> topics.wayTo(topic, link)));
+        } else if (topic.equals(LIST) && !topics.names().isEmpty()) {
+            list(topics, invocation);
+        } else {
+            throw unknown(topic, topics);
+        }
+        return ExitCode.OK;
+    }
+
+    private static void list(HelpTopics topics, Invocation invocation) {
+        int width = topics.names().stream().mapToInt(String::length).max().orElse(0);
+        invocation.out().append("Usage: mure help TOPIC\n\nTopics:\n");
+        topics.names().forEach(name -> invocation.out().append("  ").append(name)
+                .append(" ".repeat(width + 2 - name.length())).append(topics.title(name)).append('\n'));
+    }
+
+    private UsageErrors unknown(String word, HelpTopics topics) {
+        String near = NameSuggestion.of(word, Stream.concat(commands.stream(), topics.names().stream()).toList());
+        return new UsageErrors("unknown command or topic '" + word + "'"
+                + (near == null ? "" : " (did you mean '" + near + "'?)")
+                + (topics.names().isEmpty()
+                        ? "; the manual is not installed"
+                        : "; the topics are " + String.join(", ", topics.names())));
+    }
+}

@@ -1,0 +1,80 @@
+package dev.mure.cli.command.manual;
+
+import dev.mure.cli.context.PrivateFile;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The pages of the manual that are for users, by the names of their files. */
+final class HelpTopics {
+
+    private static final String ENDING = ".md";
+    /** The other pages there are the help of commands. */
+    private static final List<String> OF_THE_REFERENCE = List.of("exit-codes", "files", "variables");
+
+    private final SortedMap<String, Path> pages = new TreeMap<>();
+
+    /** @param docs their folder; without it there are none */
+    HelpTopics(Optional<Path> docs) {
+        docs.filter(Files::isDirectory).ifPresent(this::find);
+    }
+
+    private void find(Path docs) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(docs, "*" + ENDING)) {
+            files.forEach(file -> pages.put(nameOf(file), file));
+        } catch (IOException e) {
+            throw unreadable(docs, e);
+        }
+        OF_THE_REFERENCE.stream().map(name -> docs.resolve("reference").resolve(name + ENDING)).filter(Files::exists)
+                .forEach(file -> pages.put(nameOf(file), file));
+    }
+
+    /** In the order of the alphabet. */
+    Set<String> names() {
+        return pages.keySet();
+    }
+
+    /** The Markdown of one of {@link #names}. */
+    String text(String name) {
+        Path page = Objects.requireNonNull(pages.get(name), name);
+        try {
+            return Files.readString(page);
+        } catch (IOException e) {
+            throw unreadable(page, e);
+        }
+    }
+
+    String title(String name) {
+        return text(name).lines().filter(line -> line.startsWith("# ")).findFirst().map(line -> line.substring(2))
+                .orElse("");
+    }
+
+    /** Where a reader at a terminal finds what a link of a page leads to. */
+    String wayTo(String from, String link) {
+        if (link.contains("://")) {
+            return link;
+        }
+        int anchor = link.indexOf('#');
+        Path file = Objects.requireNonNull(pages.get(from), from)
+                .resolveSibling(anchor < 0 ? link : link.substring(0, anchor)).normalize();
+        boolean ofCommand = file.endsWith("reference/" + nameOf(file) + ENDING) && !nameOf(file).equals("README");
+        return pages.containsValue(file) || ofCommand ? "mure help " + nameOf(file) : file.toString();
+    }
+
+    private static String nameOf(Path file) {
+        return String.valueOf(file.getFileName()).replace(ENDING, "");
+    }
+
+    private static CommandException unreadable(Path path, IOException cause) {
+        return new CommandException(ExitCode.FAILURE, "can't read " + path + ": " + PrivateFile.reason(cause));
+    }
+}

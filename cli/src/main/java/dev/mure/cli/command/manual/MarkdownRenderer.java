@@ -1,0 +1,134 @@
+package dev.mure.cli.command.manual;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A page of the manual for a terminal. Markdown is nearly that already; what is not are long lines, links and wide tables. Commands are never
+ * broken, so that they can be copied.
+ */
+final class MarkdownRenderer {
+
+    private static final Pattern ITEM = Pattern.compile(" *(?:-|[0-9]+\\.) +");
+    private static final Pattern LINK = Pattern.compile("\\[([^\\]]+)]\\(([^) ]+)\\)");
+    /** What is between backticks counts as a word. */
+    private static final Pattern WORD = Pattern.compile("(?:`[^`]{0,60}`|\\S)++");
+    private static final String INDENT = "    ";
+
+    private final int width;
+    private final UnaryOperator<String> ways;
+    private final StringBuilder text = new StringBuilder();
+    private final StringBuilder paragraph = new StringBuilder();
+    /** What stands before the paragraph's first word. */
+    private String lead = "";
+    /** Of the table that is being read. */
+    private List<String> columns = List.of();
+    private boolean inCode;
+
+    private MarkdownRenderer(int width, UnaryOperator<String> ways) {
+        this.width = width;
+        this.ways = ways;
+    }
+
+    /** @param ways says how to get to the target of a link to another page */
+    static String of(String markdown, int width, UnaryOperator<String> ways) {
+        MarkdownRenderer page = new MarkdownRenderer(width, ways);
+        markdown.lines().forEach(page::read);
+        page.endParagraph();
+        return page.text.toString().replaceAll("\n{3,}", "\n\n").stripTrailing() + "\n";
+    }
+
+    private void read(String line) {
+        String bare = line.strip();
+        if (bare.startsWith("```")) {
+            endParagraph();
+            inCode = !inCode;
+        } else if (inCode) {
+            text.append(bare.isEmpty() ? "" : INDENT + line).append('\n');
+        } else if (bare.startsWith("|")) {
+            endParagraph();
+            row(bare);
+        } else {
+            columns = List.of();
+            prose(line, bare);
+        }
+    }
+
+    private void prose(String line, String bare) {
+        Matcher item = ITEM.matcher(line);
+        if (bare.isEmpty() || bare.startsWith("<!--")) {
+            endParagraph();
+            text.append('\n');
+        } else if (line.startsWith("#")) {
+            endParagraph();
+            String title = line.substring(line.indexOf(' ') + 1);
+            text.append(line.startsWith("###") ? title : title.toUpperCase(Locale.ROOT)).append('\n');
+        } else if (item.lookingAt()) {
+            endParagraph();
+            lead = item.group();
+            paragraph.append(line.substring(item.end()));
+        } else {
+            if (paragraph.isEmpty()) {
+                lead = " ".repeat(line.indexOf(bare));
+            }
+            paragraph.append(' ').append(bare);
+        }
+    }
+
+    /** The first cell, and the others below it with the names of their columns. */
+    private void row(String line) {
+        List<String> cells = new ArrayList<>(Stream.of(line.split("(?<!\\\\)\\|", -1))
+                .map(cell -> cell.strip().replace("\\|", "|")).toList());
+        cells.removeFirst();
+        if (columns.isEmpty()) {
+            columns = cells;
+        } else if (!line.matches("[|: -]+")) {
+            wrap("", "", cells.getFirst());
+            // After the last bar there is an empty one.
+            boolean named = columns.size() > 3;
+            for (int i = 1; i < Math.min(cells.size(), columns.size()); i++) {
+                String name = named && !columns.get(i).isEmpty() ? columns.get(i) + ": " : "";
+                if (!cells.get(i).isEmpty()) {
+                    wrap(INDENT, named ? INDENT + "  " : INDENT, name + cells.get(i));
+                }
+            }
+            text.append(named ? "\n" : "");
+        }
+    }
+
+    private void endParagraph() {
+        wrap(lead, " ".repeat(lead.length()), paragraph.toString());
+        paragraph.setLength(0);
+    }
+
+    private void wrap(String first, String further, String markdown) {
+        StringBuilder line = new StringBuilder();
+        Matcher words = WORD.matcher(plain(markdown));
+        while (words.find()) {
+            if (line.isEmpty()) {
+                line.append(first);
+            } else if (line.length() + 1 + words.group().length() > width) {
+                text.append(line).append('\n');
+                line = new StringBuilder(further);
+            } else {
+                line.append(' ');
+            }
+            line.append(words.group());
+        }
+        text.append(line).append(line.isEmpty() ? "" : "\n");
+    }
+
+    private String plain(String markdown) {
+        return LINK.matcher(markdown.replace("**", "")).replaceAll(link -> {
+            String target = link.group(2);
+            return Matcher.quoteReplacement(target.startsWith("#")
+                    ? '"' + link.group(1) + '"'
+                    : link.group(1) + " (" + ways.apply(target) + ")");
+        });
+    }
+}

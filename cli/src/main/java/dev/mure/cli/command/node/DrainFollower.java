@@ -1,0 +1,161 @@
+package dev.mure.cli.command.node;
+
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.following.DetachNotice;
+import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.progress.RedrawnLines;
+import dev.mure.node.template.GoDuration;
+import dev.mure.v1.ExplainRequest;
+import dev.mure.v1.ExplainResponse;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.ListNodesRequest;
+import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.ListTasksRequest;
+import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeView;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskView;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Waits until the tasks of a drained node have left, and says what holds them up. */
+final class DrainFollower {
+    private static final Duration LOOK = Duration.ofMillis(500);
+    /** A task that moves takes its time; only what lasts is worth a line. */
+    private static final Duration WORTH_TELLING = Duration.ofSeconds(3);
+    /** As long as a new service may be without progress. */
+    private static final Duration NO_PROGRESS = Duration.ofMinutes(10);
+    private static final String CAUSE = "node-draining";
+
+    private final Invocation invocation;
+    private final String name;
+    private final String id;
+    /** How many tasks there were at most. */
+    private int all;
+    private final boolean terminal;
+    private final RedrawnLines screen;
+    private List<String> shown = List.of();
+
+    /**
+     * A node that is to be empty.
+     *
+     * @param name as the user typed it
+     * @param all how many tasks there were before it was drained
+     */
+    DrainFollower(Invocation invocation, String name, String id, int all) {
+        this.invocation = invocation;
+        this.name = name;
+        this.id = id;
+        this.all = all;
+        this.terminal = invocation.environment().screen().isTerminal();
+        this.screen = new RedrawnLines(invocation.out(), terminal ? invocation.environment().screen().columns() : 0);
+    }
+
+    /**
+     * Returns when no task is left there.
+     *
+     * @throws CommandException when there will be: nothing has moved for long, or somebody takes the node into use again
+     */
+    void awaitEmpty() {
+        ExitCode _ = DetachNotice.show(invocation.environment(), "mure node ps " + name, this::watch);
+    }
+
+    private ExitCode watch() {
+        int before = -1;
+        long since = now();
+        while (true) {
+            requireDrained();
+            int left = tasksOn(invocation, id);
+            all = Math.max(all, left);
+            if (left != before) {
+                before = left;
+                since = now();
+            }
+            long still = now() - since;
+            List<String> waiting = left > 0 && still >= WORTH_TELLING.toNanos() ? whatHoldsItUp() : List.of();
+            show("overall progress: " + (all - left) + " out of " + all + " tasks have left", waiting);
+            if (left == 0) {
+                return ExitCode.OK;
+            }
+            if (still > NO_PROGRESS.toNanos()) {
+                throw new CommandException(ExitCode.TIMED_OUT, "node " + name + " is not empty: " + left
+                        + (left == 1 ? " task is" : " tasks are") + " still there, without progress for "
+                        + GoDuration.print(NO_PROGRESS) + "; see 'mure explain " + name + "'");
+            }
+            invocation.environment().time().pause(LOOK);
+        }
+    }
+
+    private long now() {
+        return invocation.environment().time().nanoTime();
+    }
+
+    private void requireDrained() {
+        for (NodeView view : invocation.client()
+                .call(ListNodesRequest.newBuilder().addIds(id).build(), ListNodesResponse.getDefaultInstance())
+                .getNodesList()) {
+            if (view.getNode().getId().equals(id) && view.getNode().getAvailability() != Node.Availability.DRAIN) {
+                throw new CommandException(ExitCode.FAILURE,
+                        "node " + name + " is not drained any more: its availability was changed in the meantime");
+            }
+        }
+    }
+
+    /** How many tasks a node has. What runs on one that is down nobody waits for. */
+    static int tasksOn(Invocation invocation, String node) {
+        ListTasksRequest request = ListTasksRequest.newBuilder().addNodes(node).build();
+        int tasks = 0;
+        for (TaskView task : invocation.client().call(request, ListTasksResponse.getDefaultInstance()).getTasksList()) {
+            boolean ended = task.getTask().getStatus().getState().getNumber() > TaskState.TASK_STATE_RUNNING_VALUE;
+            tasks += ended || task.getLost() ? 0 : 1;
+        }
+        return tasks;
+    }
+
+    private List<String> whatHoldsItUp() {
+        try {
+            List<String> lines = new ArrayList<>();
+            for (Explanation found : invocation.client()
+                    .call(ExplainRequest.newBuilder().addSubjects(id).build(), ExplainResponse.getDefaultInstance())
+                    .getExplanationsList()) {
+                if (found.getCause().equals(CAUSE)) {
+                    lines.addAll(found.getDetailsList());
+                }
+            }
+            return lines;
+        } catch (ControlException e) {
+            if (e.code() == Code.UNIMPLEMENTED) {
+                // A manager of an older build.
+                return List.of();
+            }
+            throw e;
+        }
+    }
+
+    private void show(String progress, List<String> waiting) {
+        if (invocation.flags().isSet("--quiet")) {
+            return;
+        }
+        List<String> lines = new ArrayList<>();
+        lines.add(progress);
+        waiting.forEach(line -> lines.add("waiting: " + line));
+        if (terminal) {
+            screen.show(lines);
+            return;
+        }
+        PrintStream out = invocation.out();
+        for (String line : lines) {
+            if (!shown.contains(line)) {
+                out.append(line).append('\n');
+            }
+        }
+        out.flush();
+        shown = lines;
+    }
+}

@@ -1,0 +1,86 @@
+package dev.mure.cli.command.plan;
+
+import dev.mure.cli.format.HumanDuration;
+import dev.mure.cli.format.Table;
+import dev.mure.docker.DockerText;
+import dev.mure.node.template.GoDuration;
+import dev.mure.v1.PlanUpdateResponse;
+import dev.mure.v1.PlannedSlot;
+import dev.mure.v1.PlannedWave;
+import java.util.List;
+
+/** What an update would do, for people. */
+public final class UpdatePlanText {
+    private UpdatePlanText() {}
+
+    /**
+     * The whole plan.
+     *
+     * @param service its name, for the names of its slots
+     */
+    public static String print(String service, PlanUpdateResponse plan) {
+        return switch (plan.getEffect()) {
+            case NEW_REVISION -> "A new revision would be rolled out.\n";
+            case SPEC_CHANGED -> "The service would change; no task would be replaced for it.\n";
+            case RESUMED -> "Nothing would change; the paused rollout would be resumed.\n";
+            case UNCHANGED -> "Nothing would change.\n";
+            case UNRECOGNIZED -> "";
+        } + details(service, plan);
+    }
+
+    /** All but its first line. */
+    static String details(String service, PlanUpdateResponse plan) {
+        StringBuilder text = new StringBuilder();
+        appendLines(text, "Differences:", plan.getDifferencesList());
+        if (plan.getWavesCount() > 0) {
+            text.append("\nWaves:\n").append(waves(service, plan.getWavesList()).print());
+            if (plan.getSlotsLeftOut() > 0) {
+                text.append("and ").append(Integer.toUnsignedString(plan.getSlotsLeftOut())).append(" more slots\n");
+            }
+            if (plan.getSlotsStaying() > 0) {
+                text.append(plan.getSlotsStaying()).append(" more would wait for the next step\n");
+            }
+            text.append("\nExtra tasks at the peak: ").append(plan.getPeakExtraTasks()).append('\n');
+            if (plan.hasEstimate()) {
+                text.append("Estimated time: ").append(HumanDuration.about(DockerText.of(plan.getEstimate())))
+                        .append('\n');
+            }
+        }
+        if (plan.hasShutdownDelay()) {
+            text.append(plan.getWavesCount() > 0 ? "" : "\n").append("Shutdown delay: old tasks keep serving for ")
+                    .append(GoDuration.print(DockerText.of(plan.getShutdownDelay())))
+                    .append(" before their stop signal\n");
+        }
+        appendLines(text, "Blockers:", plan.getBlockersList());
+        return text.toString();
+    }
+
+    private static Table waves(String service, List<PlannedWave> waves) {
+        Table table = new Table().row("WAVE", "SLOT", "FROM", "TO", "ORDER");
+        for (int i = 0; i < waves.size(); i++) {
+            String number = Integer.toString(i + 1);
+            for (PlannedSlot slot : waves.get(i).getSlotsList()) {
+                table.row(number, service + "." + slot.getSlot(), orNone(slot.getFromNodeName()),
+                        orNone(slot.getToNodeName()), DockerText.of(slot.getOrder()));
+            }
+            if (!waves.get(i).getPause().isEmpty()) {
+                table.row(number, "pause (" + waves.get(i).getPause() + ")");
+            }
+        }
+        return table;
+    }
+
+    private static String orNone(String node) {
+        return node.isEmpty() ? "-" : node;
+    }
+
+    private static void appendLines(StringBuilder text, String heading, List<String> lines) {
+        if (lines.isEmpty()) {
+            return;
+        }
+        text.append('\n').append(heading).append('\n');
+        for (String line : lines) {
+            text.append("  ").append(line.replace('\n', ' ')).append('\n');
+        }
+    }
+}

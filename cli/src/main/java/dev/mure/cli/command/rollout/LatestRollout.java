@@ -1,0 +1,32 @@
+package dev.mure.cli.command.rollout;
+
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.StaleReads;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.ListRolloutsRequest;
+import dev.mure.v1.ListRolloutsResponse;
+import dev.mure.v1.RolloutView;
+
+/**
+ * The rollout of one service, as a manager told it.
+ *
+ * @param view the rollout
+ * @param index state index of the answer
+ * @param clockMillis state time of the answer
+ */
+record LatestRollout(RolloutView view, long index, long clockMillis) {
+
+    /** Asks for it; a service without a rollout is a failure. */
+    static LatestRollout of(Invocation invocation, String service) {
+        ListRolloutsResponse response =
+                invocation.client().call(ListRolloutsRequest.newBuilder().addServices(service)
+                        .setConsistency(StaleReads.consistency(invocation.flags())).build(),
+                        ListRolloutsResponse.getDefaultInstance());
+        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        if (response.getRolloutsCount() == 0) {
+            throw new CommandException(ExitCode.FAILURE, "service " + service + " has no rollout");
+        }
+        return new LatestRollout(response.getRollouts(0), response.getIndex(), response.getClockMillis());
+    }
+}

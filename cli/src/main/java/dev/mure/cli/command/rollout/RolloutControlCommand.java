@@ -1,0 +1,83 @@
+package dev.mure.cli.command.rollout;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.plan.RolloutPlan;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.ControlRolloutRequest;
+import dev.mure.v1.ControlRolloutResponse;
+import dev.mure.v1.PauseRollout;
+import dev.mure.v1.PlanRolloutRequest;
+import dev.mure.v1.PromoteRollout;
+import dev.mure.v1.ResumeRollout;
+import picocli.CommandLine.Model.CommandSpec;
+
+/**
+ * A command that steers a rollout by one request and says so in one line: {@code mure rollout pause}, {@code promote}, {@code resume}.
+ *
+ * @param action the request with its action only
+ * @param done what stands after the service's name
+ */
+record RolloutControlCommand(String description, String details, ControlRolloutRequest action, String done)
+        implements
+            Command {
+
+    static Command pause() {
+        return new RolloutControlCommand("Pause a rollout.",
+                "After the answer no new task is replaced; those whose old task was told to stop are finished.",
+                ControlRolloutRequest.newBuilder().setPause(PauseRollout.getDefaultInstance()).build(), "paused");
+    }
+
+    static Command promote() {
+        return new RolloutControlCommand("Go on with a rollout, past its canary and all other stages.",
+                "Use 'rollout resume' to go on to the next stage only.",
+                ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance()).build(), "promoted");
+    }
+
+    static Command resume() {
+        return new RolloutControlCommand("Go on with a paused rollout, up to its next stage.", "Failures are counted anew.",
+                ControlRolloutRequest.newBuilder().setResume(ResumeRollout.getDefaultInstance()).build(), "resumed");
+    }
+
+    @Override
+    public CommandSpec spec() {
+        return action.hasPause()
+                ? FlagSpecs.command("SERVICE", description, "", details).build()
+                : FlagSpecs.command("[OPTIONS] SERVICE", description, "", details).flag("--plan", RolloutPlan.HELP)
+                        .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        String service = invocation.flags().onlyArgument("SERVICE");
+        return !action.hasPause() && invocation.flags().isSet("--plan")
+                ? plan(invocation, service, action.toBuilder())
+                : steer(invocation, service, action.toBuilder(), done);
+    }
+
+    /** Says what the request would do. */
+    static ExitCode plan(Invocation invocation, String service, ControlRolloutRequest.Builder action) {
+        return RolloutPlan.show(invocation, service,
+                PlanRolloutRequest.newBuilder().setControl(action.setService(service)));
+    }
+
+    /**
+     * Sends the request and says what was done.
+     *
+     * @param service as the user typed it
+     * @param action the request with its action only
+     * @param done what stands after the service's name
+     */
+    static ExitCode steer(Invocation invocation, String service, ControlRolloutRequest.Builder action, String done) {
+        send(invocation, service, action);
+        invocation.out().append(service).append(' ').append(done).append('\n');
+        return ExitCode.OK;
+    }
+
+    static ControlRolloutResponse send(Invocation invocation, String service, ControlRolloutRequest.Builder action) {
+        return invocation.client()
+                .call(action.setRequest(invocation.newRequest(0)).setService(service).build(),
+                        ControlRolloutResponse.getDefaultInstance());
+    }
+}

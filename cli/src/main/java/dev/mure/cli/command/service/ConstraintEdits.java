@@ -1,0 +1,84 @@
+package dev.mure.cli.command.service;
+
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.ListFlags;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.spec.LabelKey;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** Placement constraints with their changes. */
+final class ConstraintEdits implements ListFlags.Rule<String> {
+    private static final List<String> KEYS =
+            List.of("node.id", "node.hostname", "node.ip", "node.role", "node.platform.os", "node.platform.arch");
+    private static final String EXPECTED =
+            "KEY==VALUE or KEY!=VALUE with the key node.labels.LABEL, engine.labels.LABEL, " + String.join(", ", KEYS);
+
+    /** Sorted; one that is there already is not added again. */
+    @Override
+    public List<String> change(List<String> constraints, List<String> removed, List<String> added, String removeFlag,
+            String addFlag, CliEnvironment environment) {
+        List<String> result = new ArrayList<>(constraints);
+        for (String constraint : removed) {
+            int at = indexOf(constraint, result);
+            if (at >= 0) {
+                result.remove(at);
+            }
+        }
+        for (String constraint : added) {
+            String checked = checked(addFlag, constraint.strip());
+            if (indexOf(checked, result) < 0) {
+                result.add(checked);
+            }
+        }
+        Collections.sort(result);
+        return result;
+    }
+
+    @Override
+    public boolean finds(List<String> constraints, String removed, String removeFlag) {
+        return indexOf(removed, constraints) >= 0;
+    }
+
+    @Override
+    public List<String> names(List<String> constraints) {
+        return constraints;
+    }
+
+    /** Where a constraint is in a list, however many blanks are around its operator; -1 if it is not. */
+    private static int indexOf(String constraint, List<String> constraints) {
+        String wanted = withoutBlanks(constraint);
+        for (int i = 0; i < constraints.size(); i++) {
+            if (withoutBlanks(constraints.get(i)).equals(wanted)) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    private static String checked(String flag, String constraint) {
+        int operator = operator(constraint);
+        String key = operator < 0 ? "" : constraint.substring(0, operator).strip();
+        String value = operator < 0 ? "" : constraint.substring(operator + 2).strip();
+        if (value.isEmpty() || (LabelKey.parse(key).isEmpty() && !KEYS.contains(key))) {
+            throw Flags.invalid(flag, constraint, EXPECTED);
+        }
+        return constraint;
+    }
+
+    private static String withoutBlanks(String constraint) {
+        int operator = operator(constraint);
+        return operator < 0
+                ? constraint.strip()
+                : constraint.substring(0, operator).strip() + constraint.substring(operator, operator + 2)
+                        + constraint.substring(operator + 2).strip();
+    }
+
+    /** Where the operator is that comes first; -1 if there is none. */
+    private static int operator(String constraint) {
+        int equal = constraint.indexOf("==");
+        int different = constraint.indexOf("!=");
+        return equal < 0 || (different >= 0 && different < equal) ? different : equal;
+    }
+}

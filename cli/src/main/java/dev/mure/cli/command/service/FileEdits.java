@@ -1,0 +1,73 @@
+package dev.mure.cli.command.service;
+
+import dev.mure.cli.command.ListFlags;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.v1.ConfigReference;
+import dev.mure.v1.FileTarget;
+import dev.mure.v1.SecretReference;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Secrets or configs of a service with their changes. One is removed by its name. What is added takes the place of what has its name and
+ * target, and so brings the newest content.
+ *
+ * @param withVariable whether one may be a variable too
+ * @param make a reference of an option
+ * @param name of a reference
+ * @param place what no two references of a name have in common
+ */
+record FileEdits<T>(boolean withVariable, Function<FileOption, T> make, Function<T, String> name,
+        Function<T, String> place) implements ListFlags.Rule<T> {
+
+    static final FileEdits<SecretReference> SECRETS = new FileEdits<>(true, FileEdits::secret,
+            SecretReference::getSecretName,
+            secret -> place(secret.hasFile() || secret.getEnv().isEmpty(), secret.getFile(), secret.getSecretName())
+                    + '=' + secret.getEnv());
+    static final FileEdits<ConfigReference> CONFIGS = new FileEdits<>(false, FileEdits::config,
+            ConfigReference::getConfigName, config -> place(true, config.getFile(), config.getConfigName()));
+
+    private static String place(boolean isFile, FileTarget file, String name) {
+        if (!isFile) {
+            return "";
+        }
+        return file.getName().isEmpty() ? name : file.getName();
+    }
+
+    private static SecretReference secret(FileOption option) {
+        SecretReference.Builder secret =
+                SecretReference.newBuilder().setSecretName(option.source()).setEnv(option.env());
+        return option.target().equals(FileTarget.getDefaultInstance())
+                ? secret.build()
+                : secret.setFile(option.target()).build();
+    }
+
+    private static ConfigReference config(FileOption option) {
+        return ConfigReference.newBuilder().setConfigName(option.source()).setFile(option.target()).build();
+    }
+
+    @Override
+    public List<T> change(List<T> list, List<String> removed, List<String> added, String removeFlag, String addFlag,
+            CliEnvironment environment) {
+        List<T> result = new ArrayList<>(list);
+        result.removeIf(present -> removed.contains(name.apply(present)));
+        for (String text : added) {
+            T reference = make.apply(FileOption.parse(addFlag, text, withVariable));
+            result.removeIf(present -> name.apply(present).equals(name.apply(reference))
+                    && place.apply(present).equals(place.apply(reference)));
+            result.add(reference);
+        }
+        return result;
+    }
+
+    @Override
+    public boolean finds(List<T> list, String removed, String removeFlag) {
+        return names(list).contains(removed);
+    }
+
+    @Override
+    public List<String> names(List<T> list) {
+        return list.stream().map(name).distinct().toList();
+    }
+}

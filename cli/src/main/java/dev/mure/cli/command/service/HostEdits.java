@@ -1,0 +1,44 @@
+package dev.mure.cli.command.service;
+
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.ListFlags;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.docker.HostText;
+import java.util.ArrayList;
+import java.util.List;
+
+/** How flags change the lines of {@code /etc/hosts}. */
+final class HostEdits implements ListFlags.Rule<String> {
+
+    /** One name may have several addresses. */
+    @Override
+    public List<String> change(List<String> hosts, List<String> removed, List<String> added, String removeFlag,
+            String addFlag, CliEnvironment environment) {
+        List<String> result = new ArrayList<>(hosts);
+        for (String host : removed) {
+            result.removeIf(line -> isNamed(line, host));
+        }
+        for (String host : added) {
+            String line = Flags.parse(addFlag, host, HostText::parse);
+            if (!result.contains(line)) {
+                result.add(line);
+            }
+        }
+        return result;
+    }
+
+    @Override
+    public boolean finds(List<String> hosts, String removed, String removeFlag) {
+        return hosts.stream().anyMatch(line -> isNamed(line, removed));
+    }
+
+    @Override
+    public List<String> names(List<String> hosts) {
+        return hosts.stream().map(HostText::print).toList();
+    }
+
+    /** Both what is typed to add it and the name alone. */
+    private static boolean isNamed(String line, String host) {
+        return HostText.print(line).equals(host) || line.substring(line.indexOf(' ') + 1).equals(host);
+    }
+}

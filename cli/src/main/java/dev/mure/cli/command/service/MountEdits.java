@@ -1,0 +1,67 @@
+package dev.mure.cli.command.service;
+
+import dev.mure.cli.command.ListFlags;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.UsageErrors;
+import dev.mure.v1.Mount;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Mounts with their changes. Each has a target of its own: an added one takes the place of that which has it. */
+final class MountEdits implements ListFlags.Rule<Mount> {
+
+    /** @param removed targets */
+    @Override
+    public List<Mount> change(List<Mount> mounts, List<String> removed, List<String> added, String removeFlag,
+            String addFlag, CliEnvironment environment) {
+        List<Mount> result = new ArrayList<>(mounts);
+        for (String target : removed) {
+            int at = indexOf(target, result);
+            if (at >= 0) {
+                result.remove(at);
+            }
+        }
+        List<Mount> given = new ArrayList<>();
+        for (String text : added) {
+            Mount mount = MountParser.parse(addFlag, text);
+            if (indexOf(mount.getTarget(), given) >= 0) {
+                throw new UsageErrors("duplicate mount target " + mount.getTarget() + " in " + addFlag);
+            }
+            given.add(mount);
+            int at = indexOf(mount.getTarget(), result);
+            if (at >= 0) {
+                result.set(at, mount);
+            } else {
+                result.add(mount);
+            }
+        }
+        return result;
+    }
+
+    @Override
+    public boolean finds(List<Mount> mounts, String removed, String removeFlag) {
+        return indexOf(removed, mounts) >= 0;
+    }
+
+    @Override
+    public List<String> names(List<Mount> mounts) {
+        List<String> targets = new ArrayList<>();
+        for (Mount mount : mounts) {
+            targets.add(mount.getTarget());
+        }
+        return targets;
+    }
+
+    private static int indexOf(String target, List<Mount> mounts) {
+        for (int i = 0; i < mounts.size(); i++) {
+            if (withoutEnd(mounts.get(i).getTarget()).equals(withoutEnd(target))) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
+    private static String withoutEnd(String target) {
+        return target.length() > 1 && target.endsWith("/") ? target.substring(0, target.length() - 1) : target;
+    }
+}

@@ -1,0 +1,170 @@
+package dev.mure.cli.command.service;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.MessageOrBuilder;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.ListFlags;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.docker.DockerText;
+import dev.mure.docker.PortEntry;
+import dev.mure.docker.PortText;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceSpecOrBuilder;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Published ports with their changes. */
+final class PortEdits implements ListFlags.Rule<PortEntry> {
+
+    /** The list of a {@link ServiceSpec}. */
+    static final ListFlags.Place<PortEntry> IN_SPEC = new ListFlags.Place<>() {
+        @Override
+        public List<String> paths() {
+            return List.of("endpoint.ports", "task.ports");
+        }
+
+        @Override
+        public List<PortEntry> read(MessageOrBuilder message) {
+            return PortEntry.of((ServiceSpecOrBuilder) message);
+        }
+
+        @Override
+        public void write(Message.Builder message, List<PortEntry> ports) {
+            PortEntry.write((ServiceSpec.Builder) message, ports);
+        }
+    };
+
+    private static final Comparator<PortEntry> BY_PROTOCOL_AND_PORT = Comparator.comparing(PortEntry::protocol)
+            .thenComparingInt(PortEntry::published)
+            .thenComparingInt(PortEntry::target);
+    private static final String PORT = "a port, 80 or 80/udp, or as it was published: 8080:80";
+
+    /**
+     * Sorted; a port that is published already in the same way is not added again.
+     *
+     * @param removed as {@link #unwanted} takes them
+     * @param added as {@code --publish} takes them
+     */
+    @Override
+    public List<PortEntry> change(List<PortEntry> ports, List<String> removed, List<String> added,
+            String removeFlag, String addFlag, CliEnvironment environment) {
+        Set<PortEntry> result = new HashSet<>(ports);
+        for (String text : removed) {
+            result.removeAll(unwanted(removeFlag, text, result));
+        }
+        Map<Binding, PortEntry> taken = new HashMap<>();
+        result.forEach(port -> taken.put(Binding.of(port), port));
+        for (String text : added) {
+            for (PortEntry port : Flags.parse(addFlag, text, PortText::parse)) {
+                if (result.add(port) && port.published() != 0) {
+                    PortEntry other = taken.putIfAbsent(Binding.of(port), port);
+                    if (other != null) {
+                        throw Flags.invalid(addFlag, text, "another published port: " + port.published()
+                                + " leads to port " + other.target() + " already"
+                                + (ports.contains(other)
+                                        ? "; to move it, add " + removeFlag + ' ' + removal(other)
+                                        : ""));
+                    }
+                }
+            }
+        }
+        return result.stream().sorted(BY_PROTOCOL_AND_PORT).toList();
+    }
+
+    /** Where a port is published: it leads to one port of the tasks. */
+    private record Binding(PortConfig.Protocol protocol, int published) {
+        static Binding of(PortEntry port) {
+            return new Binding(port.protocol(), port.published());
+        }
+    }
+
+    @Override
+    public boolean finds(List<PortEntry> ports, String removed, String removeFlag) {
+        return !unwanted(removeFlag, removed, ports).isEmpty();
+    }
+
+    @Override
+    public List<String> names(List<PortEntry> ports) {
+        return ports.stream().map(PortEdits::name).toList();
+    }
+
+    /** A bare number closes the ports with that target, as in Docker, even if another port is published under it. */
+    @Override
+    public Optional<String> ambiguity(List<PortEntry> ports, String removed, String removeFlag) {
+        Set<PortEntry> closed = unwanted(removeFlag, removed, ports);
+        if (isWhole(removed) || closed.isEmpty()) {
+            return Optional.empty();
+        }
+        PortEntry first = closed.iterator().next();
+        int number = number(removeFlag, removed);
+        return ports.stream()
+                .filter(port -> port.protocol() == first.protocol() && port.published() == number
+                        && !closed.contains(port))
+                .findFirst()
+                .map(open -> "means the container's port and closes "
+                        + String.join(", ", names(ports.stream().filter(closed::contains).toList())) + ", not "
+                        + name(open) + ": to close that one, use " + removeFlag + ' ' + removal(open));
+    }
+
+    private static String name(PortEntry port) {
+        return port.published() + ":" + port.target() + '/' + DockerText.of(port.protocol());
+    }
+
+    /** Returns the text that removes exactly this port. */
+    private static String removal(PortEntry port) {
+        if (port.onlyAt().isEmpty() && !port.clientAddressKept()) {
+            return name(port);
+        }
+        return "published=" + port.published() + ",target=" + port.target() + ",protocol="
+                + DockerText.of(port.protocol()) + (port.onlyAt().isEmpty() ? "" : ",only-at=" + port.onlyAt())
+                + (port.clientAddressKept() ? ",client-address=kept" : "");
+    }
+
+    private static boolean isWhole(String text) {
+        return text.indexOf('=') >= 0 || text.indexOf(':') >= 0;
+    }
+
+    private static int number(String flag, String text) {
+        return Flags.parse(flag, text, _ -> PortText.number(text.split("/", 2)[0], PORT));
+    }
+
+    /**
+     * The ports that a text means: as it was published, or one of its numbers, {@code 80} or {@code 80/udp}. A number is first of all the
+     * container's port, and the published one only where no port of the container has it.
+     */
+    private static Set<PortEntry> unwanted(String flag, String text, Collection<PortEntry> ports) {
+        if (isWhole(text)) {
+            Set<PortEntry> named = Set.copyOf(Flags.parse(flag, text, PortText::parse));
+            Set<PortEntry> found = new HashSet<>();
+            for (PortEntry port : ports) {
+                // The short form has no word for the mode.
+                if (named.contains(port) || (text.indexOf('=') < 0 && named.contains(port.withMode(true)))) {
+                    found.add(port);
+                }
+            }
+            return found;
+        }
+        int slash = text.indexOf('/');
+        PortConfig.Protocol protocol = slash < 0
+                ? PortConfig.Protocol.TCP
+                : Flags.parse(flag, text, _ -> PortText.protocol(text.substring(slash + 1), PORT));
+        int number = number(flag, text);
+        Set<PortEntry> targets = new HashSet<>();
+        Set<PortEntry> published = new HashSet<>();
+        for (PortEntry port : ports) {
+            if (port.protocol() == protocol && port.target() == number) {
+                targets.add(port);
+            } else if (port.protocol() == protocol && port.published() == number) {
+                published.add(port);
+            }
+        }
+        return targets.isEmpty() ? published : targets;
+    }
+}

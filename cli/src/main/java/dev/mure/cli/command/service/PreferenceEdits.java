@@ -1,0 +1,47 @@
+package dev.mure.cli.command.service;
+
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.ListFlags;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.v1.PlacementPreference;
+import dev.mure.v1.SpreadOver;
+import java.util.ArrayList;
+import java.util.List;
+
+/** What a service is spread over, {@code spread=node.labels.zone}. The order counts. */
+final class PreferenceEdits implements ListFlags.Rule<PlacementPreference> {
+    private static final String SPREAD = "spread=";
+
+    @Override
+    public List<PlacementPreference> change(List<PlacementPreference> preferences, List<String> removed,
+            List<String> added, String removeFlag, String addFlag, CliEnvironment environment) {
+        List<PlacementPreference> result = new ArrayList<>(preferences);
+        removed.forEach(text -> result.removeIf(preference -> text(preference).equals(text)));
+        for (String text : added) {
+            if (!text.startsWith(SPREAD) || text.length() == SPREAD.length()) {
+                throw Flags.invalid(addFlag, text, "spread=node.labels.LABEL");
+            }
+            PlacementPreference preference = PlacementPreference.newBuilder()
+                    .setSpread(SpreadOver.newBuilder().setSpreadDescriptor(text.substring(SPREAD.length())))
+                    .build();
+            if (!result.contains(preference)) {
+                result.add(preference);
+            }
+        }
+        return result;
+    }
+
+    @Override
+    public boolean finds(List<PlacementPreference> preferences, String removed, String removeFlag) {
+        return names(preferences).contains(removed);
+    }
+
+    @Override
+    public List<String> names(List<PlacementPreference> preferences) {
+        return preferences.stream().map(PreferenceEdits::text).toList();
+    }
+
+    private static String text(PlacementPreference preference) {
+        return SPREAD + preference.getSpread().getSpreadDescriptor();
+    }
+}

@@ -1,0 +1,74 @@
+package dev.mure.cli.command.service;
+
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.FormatFlags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.format.Listing;
+import dev.mure.cli.format.NaturalOrder;
+import dev.mure.cli.format.PortListText;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.docker.DockerText;
+import dev.mure.v1.ServiceView;
+import java.util.List;
+
+/** Services as {@code service ls} and {@code stack services} list them. */
+public final class ServiceListing {
+    private ServiceListing() {}
+
+    /** Prints them as {@code --format} and {@code --quiet} say. */
+    public static ExitCode print(List<ServiceView> services, Invocation invocation) {
+        Flags flags = invocation.flags();
+        services.sort((left, right) -> NaturalOrder.compare(left.getSpec().getName(), right.getSpec().getName()));
+        if (flags.isSet("--quiet") && flags.value("--format") == null) {
+            for (ServiceView service : services) {
+                invocation.out().append(DockerText.shortId(service.getId())).append('\n');
+            }
+            return ExitCode.OK;
+        }
+        Listing listing = new Listing(List.of(new Listing.Column("ID", "ID"), new Listing.Column("Name", "NAME"),
+                new Listing.Column("Mode", "MODE"), new Listing.Column("Replicas", "REPLICAS"),
+                new Listing.Column("Image", "IMAGE"),
+                new Listing.Column("Ports", "PORTS"), new Listing.Column("Error", "ERROR", hasTrouble(services))));
+        for (ServiceView service : services) {
+            listing.add(DockerText.shortId(service.getId()), service.getSpec().getName(), mode(service),
+                    replicas(service),
+                    DockerText.familiar(service.getSpec().getTask().getContainer().getImage()),
+                    PortListText.printRanges(service.getSpec().getEndpoint().getPortsList()),
+                    service.getTrouble().isEmpty() ? "" : "\"" + service.getTrouble().replace('\n', ' ') + "\"");
+        }
+        return FormatFlags.print(listing, invocation);
+    }
+
+    /** While nothing is wrong the table is Docker's. */
+    private static boolean hasTrouble(List<ServiceView> services) {
+        for (ServiceView service : services) {
+            if (!service.getTrouble().isEmpty()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    static String mode(ServiceView service) {
+        return switch (service.getSpec().getModeCase()) {
+            case REPLICATED, MODE_NOT_SET -> "replicated";
+            case GLOBAL -> "global";
+            case REPLICATED_JOB -> "replicated job";
+            case GLOBAL_JOB -> "global job";
+        };
+    }
+
+    /** Docker's words, which leave the most on a node out where a job has more to say. */
+    private static String replicas(ServiceView service) {
+        String running = service.getRunningTasks() + "/" + service.getDesiredTasks();
+        int perNode = service.getSpec().getTask().getPlacement().getMaxReplicas();
+        return switch (service.getSpec().getModeCase()) {
+            case REPLICATED_JOB -> running + " (" + service.getCompletedTasks() + "/"
+                    + service.getSpec().getReplicatedJob().getTotalCompletions() + " completed)";
+            case GLOBAL_JOB -> running + " (" + service.getCompletedTasks() + "/"
+                    + (service.getDesiredTasks() + service.getCompletedTasks()) + " completed)";
+            case REPLICATED, GLOBAL, MODE_NOT_SET ->
+                    running + (perNode == 0 ? "" : " (max " + perNode + " per node)");
+        };
+    }
+}

@@ -1,0 +1,87 @@
+package dev.mure.cli.command.swarm;
+
+import dev.mure.cli.context.ClientCredentials;
+import dev.mure.cli.context.Pem;
+import dev.mure.cli.context.PrivateFile;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.node.ShellQuoting;
+import dev.mure.node.TextFile;
+import dev.mure.v1.IssueClientCertificateResponse;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+
+/** A client certificate in the three files that Docker's client wants, in a folder of their own. */
+record DockerCertDirectory(Path path) {
+
+    private static final String AUTHORITY = "ca.pem";
+    private static final String CERTIFICATE = "cert.pem";
+    private static final String KEY = "key.pem";
+
+    static DockerCertDirectory named(String text) {
+        return new DockerCertDirectory(Path.of(text).toAbsolutePath().normalize());
+    }
+
+    /** Makes the folder, before anything is asked for that would be lost without it. */
+    void prepare() {
+        try {
+            if (!Files.isDirectory(path)) {
+                Files.createDirectories(path,
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            }
+            for (String name : List.of(AUTHORITY, CERTIFICATE, KEY)) {
+                if (Files.exists(path.resolve(name))) {
+                    throw new FileAlreadyExistsException(name);
+                }
+            }
+        } catch (FileAlreadyExistsException e) {
+            throw new CommandException(ExitCode.FAILURE, path + " has files of another certificate or is none: name a new"
+                    + " folder");
+        } catch (IOException e) {
+            throw new CommandException(ExitCode.FAILURE, "can't make " + path + ": " + PrivateFile.reason(e));
+        }
+    }
+
+    void write(IssueClientCertificateResponse answer, String privateKey) throws IOException {
+        PrivateFile.create(path.resolve(AUTHORITY),
+                Pem.block(Pem.CERTIFICATE, answer.getRootCertificate().toByteArray()));
+        PrivateFile.create(path.resolve(CERTIFICATE),
+                Pem.block(Pem.CERTIFICATE, answer.getCertificate().toByteArray()));
+        PrivateFile.create(path.resolve(KEY), privateKey);
+    }
+
+    Path certificate() {
+        return path.resolve(CERTIFICATE);
+    }
+
+    ClientCredentials read() throws IOException {
+        return ClientCredentials.of(TextFile.read(path.resolve(AUTHORITY)), TextFile.read(certificate()),
+                TextFile.read(path.resolve(KEY)));
+    }
+
+    /** What to type next, here or where the folder was brought to. */
+    String nextSteps(String manager) {
+        String endpoint = "host=tcp://" + manager + ',' + field("ca", AUTHORITY) + ',' + field("cert", CERTIFICATE)
+                + ',' + field("key", KEY);
+        return """
+                The certificate is in %s. To use it in this shell:
+
+                    export DOCKER_HOST=tcp://%s DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=%s
+
+                Or for good:
+
+                    docker context create mure --docker %s
+                    docker context use mure
+                """.formatted(path, manager, ShellQuoting.quoted(path.toString()), ShellQuoting.quoted(endpoint));
+    }
+
+    /** Docker reads the endpoint as a line of comma-separated values. */
+    private String field(String key, String file) {
+        String text = key + '=' + path.resolve(file);
+        return text.indexOf(',') < 0 && text.indexOf('"') < 0 ? text : '"' + text.replace("\"", "\"\"") + '"';
+    }
+}

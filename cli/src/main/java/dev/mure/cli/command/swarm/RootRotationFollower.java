@@ -1,0 +1,87 @@
+package dev.mure.cli.command.swarm;
+
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.following.DetachNotice;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.progress.RedrawnLines;
+import dev.mure.v1.GetRootRequest;
+import dev.mure.v1.GetRootResponse;
+import dev.mure.v1.RootView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Waits until the cluster's root is replaced, and shows how that goes. */
+final class RootRotationFollower {
+    private static final Duration LOOK = Duration.ofMillis(200);
+
+    private final Invocation invocation;
+    private final List<String> printed = new ArrayList<>();
+
+    RootRotationFollower(Invocation invocation) {
+        this.invocation = invocation;
+    }
+
+    /**
+     * Returns when the old root is gone.
+     *
+     * @return the new root; empty if the managers don't answer any more, for the client certificate of this command has gone with the
+     *         old one
+     */
+    Optional<RootView> follow() {
+        return DetachNotice.show(invocation.environment(), "mure swarm status", this::watch);
+    }
+
+    private Optional<RootView> watch() {
+        CliEnvironment environment = invocation.environment();
+        Consumer<RootView> display = display(environment);
+        try {
+            RootView root = look();
+            display.accept(root);
+            while (root.getReplacing()) {
+                environment.time().pause(LOOK);
+                root = look();
+                display.accept(root);
+            }
+            return Optional.of(root);
+        } catch (CommandException e) {
+            // They have just taken the order to replace it: nothing else can have made them refuse us since.
+            if (e.exitCode() == ExitCode.FAILURE) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    private RootView look() {
+        return invocation.client().call(GetRootRequest.getDefaultInstance(), GetRootResponse.getDefaultInstance())
+                .getRoot();
+    }
+
+    private Consumer<RootView> display(CliEnvironment environment) {
+        if (invocation.flags().isSet("--quiet")) {
+            return _ -> {};
+        }
+        if (!environment.screen().isTerminal()) {
+            return this::printNews;
+        }
+        int columns = environment.screen().columns();
+        RedrawnLines lines = new RedrawnLines(environment.out(), columns);
+        return root -> lines.show(RootRotationText.progress(root, columns));
+    }
+
+    /** For files and pipes: a line when it says something new. */
+    private void printNews(RootView root) {
+        for (String line : RootRotationText.progress(root, 0)) {
+            if (!printed.contains(line)) {
+                printed.add(line);
+                invocation.out().append(line).append('\n');
+            }
+        }
+        invocation.out().flush();
+    }
+}

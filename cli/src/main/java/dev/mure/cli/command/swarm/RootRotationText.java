@@ -1,0 +1,84 @@
+package dev.mure.cli.command.swarm;
+
+import dev.mure.docker.DockerText;
+import dev.mure.node.template.GoDuration;
+import dev.mure.v1.AwaitedNode;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.RootView;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+
+/** How the replacement of the root goes, in Docker's words where it has some. */
+final class RootRotationText {
+    private static final int BAR = 50;
+    private static final int MOST_NAMES = 5;
+
+    private RootRotationText() {}
+
+    /**
+     * A line each.
+     *
+     * @param columns room for them; without enough of it, or with 0, there are no bars
+     */
+    static List<String> progress(RootView root, int columns) {
+        List<String> lines = new ArrayList<>();
+        lines.add("desired root digest: sha256:" + digest(root));
+        lines.add("  rotated TLS certificates:  " + bar(root.getNodesDone(), root.getNodes(), columns));
+        lines.add("  rotated CA certificates:   " + bar(root.getReplacing() ? 0 : root.getNodesDone(),
+                root.getNodes(), columns));
+        if (root.getAwaitedCount() > 0) {
+            lines.add("waiting for " + awaited(root));
+        }
+        return lines;
+    }
+
+    /** One line while it is under way. */
+    static String summary(RootView root) {
+        return "a new root takes the place of the old one: " + root.getNodesDone() + " of " + root.getNodes()
+                + " nodes have certificates of it"
+                + (root.getAwaitedCount() == 0 ? "" : ", waiting for " + awaited(root));
+    }
+
+    private static String awaited(RootView root) {
+        StringBuilder text = new StringBuilder();
+        boolean down = false;
+        for (AwaitedNode node : root.getAwaitedList().subList(0, Math.min(MOST_NAMES, root.getAwaitedCount()))) {
+            boolean gone = node.getState() == NodeState.NODE_STATE_DOWN;
+            down |= gone;
+            text.append(text.isEmpty() ? "" : ", ").append(node.getName()).append(gone ? " (down)" : "");
+        }
+        int others = root.getNodes() - root.getNodesDone() - Math.min(MOST_NAMES, root.getAwaitedCount());
+        if (others > 0) {
+            text.append(" and ").append(others).append(" more");
+        }
+        if (down) {
+            text.append("; for those that are down ")
+                    .append(GoDuration
+                            .print(Duration.ofMinutes(DockerText.of(root.getAbsentGraceLeft()).toMinutes() + 1)))
+                    .append(" at most");
+        }
+        return text.toString();
+    }
+
+    private static String bar(int done, int all, int columns) {
+        String count = done + "/" + all + " nodes";
+        if (columns <= BAR + "  rotated TLS certificates:  [>] ".length() + count.length()) {
+            return count;
+        }
+        int length = all == 0 ? BAR : BAR * done / all;
+        return "[" + "=".repeat(length) + ">" + " ".repeat(BAR - length) + "] " + count;
+    }
+
+    private static String digest(RootView root) {
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(root.getCertificate().toByteArray()));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+}

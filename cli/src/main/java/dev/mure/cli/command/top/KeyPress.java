@@ -1,0 +1,62 @@
+package dev.mure.cli.command.top;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+
+/**
+ * A key that was pressed.
+ *
+ * @param text what it writes; empty unless it is {@link Kind#TEXT}
+ */
+record KeyPress(Kind kind, String text) {
+
+    enum Kind {
+        TEXT, UP, DOWN, PAGE_UP, PAGE_DOWN, HOME, END, OPEN, BACK, TAB, ERASE, REDRAW, INTERRUPT
+    }
+
+    /** A sequence, or else one character. */
+    private static final Pattern ONE = Pattern.compile("\033\\[[0-?]*+[ -/]*+[@-~]?|\033O[A-Z]|.", Pattern.DOTALL);
+
+    /** Those that a terminal means by what it sent. Keys without a meaning here are left out. */
+    static List<KeyPress> parse(String sent) {
+        return ONE.matcher(sent).results().map(MatchResult::group).map(KeyPress::of).flatMap(Optional::stream).toList();
+    }
+
+    private static Optional<KeyPress> of(String sent) {
+        Kind kind = switch (sent) {
+            case "\033[A", "\033OA" -> Kind.UP;
+            case "\033[B", "\033OB" -> Kind.DOWN;
+            case "\033[5~" -> Kind.PAGE_UP;
+            case "\033[6~" -> Kind.PAGE_DOWN;
+            case "\033[H", "\033OH", "\033[1~", "\033[7~" -> Kind.HOME;
+            case "\033[F", "\033OF", "\033[4~", "\033[8~" -> Kind.END;
+            case "\r", "\n", "\033[C", "\033OC" -> Kind.OPEN;
+            case "\033", "\033[D", "\033OD" -> Kind.BACK;
+            case "\t" -> Kind.TAB;
+            case "\177", "\b" -> Kind.ERASE;
+            case "\f" -> Kind.REDRAW;
+            case "\003", "\004", "\034" -> Kind.INTERRUPT;
+            default -> Kind.TEXT;
+        };
+        if (kind != Kind.TEXT) {
+            return Optional.of(new KeyPress(kind, ""));
+        }
+        return Character.isISOControl(sent.charAt(0)) ? Optional.empty() : Optional.of(new KeyPress(kind, sent));
+    }
+
+    /** What it means where nothing is being typed. */
+    Kind meaning() {
+        return switch (text) {
+            case "k" -> Kind.UP;
+            case "j" -> Kind.DOWN;
+            case " " -> Kind.PAGE_DOWN;
+            case "g" -> Kind.HOME;
+            case "G" -> Kind.END;
+            case "n" -> Kind.TAB;
+            case "q" -> Kind.INTERRUPT;
+            default -> kind;
+        };
+    }
+}

@@ -1,0 +1,24 @@
+package dev.mure.cli.command.top;
+
+import dev.mure.v1.NodeSummary;
+import dev.mure.v1.ServiceSummary;
+
+/**
+ * What a row is about.
+ *
+ * @param id of the service or node; for the cluster the cause of its trouble
+ */
+record RowSubject(Kind kind, String id) {
+
+    enum Kind {
+        CLUSTER, NODE, SERVICE
+    }
+
+    static RowSubject of(ServiceSummary service) {
+        return new RowSubject(Kind.SERVICE, service.getId());
+    }
+
+    static RowSubject of(NodeSummary node) {
+        return new RowSubject(Kind.NODE, node.getId());
+    }
+}

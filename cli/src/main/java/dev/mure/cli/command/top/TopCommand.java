@@ -1,0 +1,67 @@
+package dev.mure.cli.command.top;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.InterruptHooks;
+import dev.mure.cli.process.Screen;
+import dev.mure.cli.process.Terminal;
+import dev.mure.v1.GetUsageRequest;
+import dev.mure.v1.GetUsageResponse;
+import java.time.Duration;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure top}: the overview of the pages in a terminal. */
+public final class TopCommand implements Command {
+
+    /** Where words are broken in a file or a pipe. */
+    private static final int WIDTH_WITHOUT_TERMINAL = 160;
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[OPTIONS]", "Watch all services and nodes, and what their tasks use.", "",
+                "First comes what needs somebody. Arrows or j and k move, Enter opens a row for its explanation and"
+                        + " its tasks, Esc goes back, / finds, n shows the nodes, q quits. It changes nothing.",
+                "", "Without a terminal it prints the picture once. NO_COLOR turns colours off.")
+                .flag("--once", "Print the picture once, also on a terminal.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        invocation.flags().noArguments();
+        CliEnvironment environment = invocation.environment();
+        boolean capable = environment.screen().isTerminal() && !"dumb".equals(environment.variable("TERM"));
+        boolean coloured = capable && environment.variable("NO_COLOR") == null;
+        ClusterWatch watch = new ClusterWatch(invocation.client());
+        ClusterPicture first = watch.first();
+        Optional<Terminal> terminal =
+                capable && !invocation.flags().isSet("--once") ? Terminal.takeOver() : Optional.empty();
+        if (terminal.isEmpty()) {
+            watch.close();
+            once(invocation, first, coloured);
+            return ExitCode.OK;
+        }
+        FullScreen screen = new FullScreen(terminal.get(), invocation.out(), coloured);
+        try (InterruptHooks.Registration _ = environment.interrupts().before(screen::close); screen) {
+            new LiveTop(invocation.client(), environment.time(), screen, terminal.get().size(), first)
+                    .run(watch, invocation.in());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return ExitCode.OK;
+    }
+
+    private static void once(Invocation invocation, ClusterPicture picture, boolean coloured) {
+        Screen screen = invocation.environment().screen();
+        TopSnapshot sight = TopSnapshot.of(picture, Duration.ZERO);
+        sight = sight.with(sight.answers().withUsage(DetailPoller.ask(invocation.client(),
+                GetUsageRequest.getDefaultInstance(), GetUsageResponse.getDefaultInstance())));
+        for (StyledLine line : ScreenFrame.whole(sight, screen.isTerminal() ? screen.columns() : WIDTH_WITHOUT_TERMINAL)) {
+            invocation.out().append(line.print(coloured)).append('\n');
+        }
+    }
+}

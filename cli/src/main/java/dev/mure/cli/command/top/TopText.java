@@ -1,0 +1,173 @@
+package dev.mure.cli.command.top;
+
+import dev.mure.cli.command.top.StyledLine.Look;
+import dev.mure.node.template.GoDuration;
+import dev.mure.v1.ClusterSummary;
+import dev.mure.v1.GetUsageResponse;
+import dev.mure.v1.Group;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.NodeSummary;
+import dev.mure.v1.ResourceAmounts;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.RolloutSummary;
+import dev.mure.v1.ServiceSummary;
+import dev.mure.v1.UnmeasuredNode;
+import dev.mure.v1.Usage;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** The sentences and figures of the pages. */
+final class TopText {
+
+    private static final int MEMORY_COLUMNS = 9;
+    private static final int CPU_COLUMNS = 7;
+    static final StyledLine USAGE_HEADING = columns("MEMORY", "CPU", Look.FAINT);
+
+    private static final double NANOS = 1e9;
+    private static final double MIB = 1 << 20;
+    private static final double GIB = 1 << 30;
+
+    private TopText() {}
+
+    /** {@code 4 things are broken, 3 wait for you.} */
+    static String heading(ClusterSummary cluster) {
+        int waiting = cluster.getWaiting();
+        String waits = waiting == 1 ? " waits for you." : " wait for you.";
+        if (cluster.getBroken() > 0) {
+            return count(cluster.getBroken(), "thing") + (cluster.getBroken() == 1 ? " is broken" : " are broken")
+                    + (waiting == 0 ? "." : ", " + waiting + waits);
+        }
+        if (waiting > 0) {
+            return count(waiting, "thing") + waits;
+        }
+        if (cluster.getRollingOut() > 0) {
+            return count(cluster.getRollingOut(), "service") + (cluster.getRollingOut() == 1 ? " rolls" : " roll")
+                    + " out; nothing needs you.";
+        }
+        return switch (cluster.getServices()) {
+            case 0 -> "Nothing runs yet.";
+            case 1 -> "The one service runs.";
+            default -> "All " + cluster.getServices() + " services run.";
+        };
+    }
+
+    /** {@code 36 of 42 tasks run, on 2 of 4 nodes.} */
+    static String tasks(ClusterSummary cluster) {
+        return cluster.getRunningTasks() + " of " + count(cluster.getDesiredTasks(), "task")
+                + (cluster.getDesiredTasks() == 1 ? " runs" : " run") + ", on " + cluster.getNodesWithTasks() + " of "
+                + count(cluster.getNodes(), "node") + '.';
+    }
+
+    /** {@code In use: 212 MiB, 0.30 CPU, without w4 (it is down).} Empty if nothing is known. */
+    static String use(GetUsageResponse usage) {
+        List<UnmeasuredNode> missing = usage.getUnmeasuredList();
+        String without = missing.isEmpty()
+                ? ""
+                : missing.getFirst().getNodeName() + " (" + missing.getFirst().getReason() + ')'
+                        + (missing.size() == 1 ? "" : " and " + count(missing.size() - 1, "more node"));
+        if (usage.getTotal().getTasks() == 0) {
+            return without.isEmpty() ? "" : "Not measured: " + without + '.';
+        }
+        return "In use: " + memory(usage.getTotal().getMemoryBytes()) + ", " + cpu(usage.getTotal().getNanoCpus())
+                + " CPU" + (without.isEmpty() ? "" : ", without " + without) + '.';
+    }
+
+    /** Below {@link #USAGE_HEADING}. What was not measured is blank, not 0. */
+    static StyledLine columns(Optional<Usage> usage) {
+        return columns(usage.map(known -> memory(known.getMemoryBytes())).orElse(""),
+                usage.map(known -> cpu(known.getNanoCpus())).orElse(""), Look.PLAIN);
+    }
+
+    private static StyledLine columns(String memory, String cpu, Look look) {
+        return StyledLine.of(memory, look).right(MEMORY_COLUMNS).plus(StyledLine.of(cpu, look).right(CPU_COLUMNS));
+    }
+
+    /** {@code 8.6 of 24 GiB, 1.1 of 2 CPU} */
+    static String setAside(NodeSummary node) {
+        ResourceAmounts taken = node.getReserved();
+        ResourceAmounts all = node.getCapacity();
+        return rough(taken.getMemoryBytes() / GIB) + " of " + rough(all.getMemoryBytes() / GIB) + " GiB, "
+                + rough(taken.getNanoCpus() / NANOS) + " of " + rough(all.getNanoCpus() / NANOS) + " CPU";
+    }
+
+    static String state(NodeSummary node) {
+        if (node.getState() == NodeState.NODE_STATE_DOWN) {
+            return "down";
+        }
+        return switch (node.getAvailability()) {
+            case DRAIN -> "drained";
+            case PAUSE -> "paused";
+            case ACTIVE, AVAILABILITY_UNSPECIFIED, UNRECOGNIZED ->
+                    node.getState() == NodeState.NODE_STATE_READY ? "ready" : "unknown";
+        };
+    }
+
+    /** {@code 3/4}: slots that run; of a job those that are done. */
+    static String share(ServiceSummary service) {
+        return (service.getJob() ? service.getCells().getCompleted() : service.getRunning()) + "/"
+                + service.getDesired();
+    }
+
+    /** Without registry, path and digest. */
+    static String shortImage(ServiceSummary service) {
+        return service.getImage().replaceFirst("@.*", "").replaceFirst(".*/", "");
+    }
+
+    /** {@code 6 of 12 slots run web:1.10.0, about 2 min left} */
+    static String progress(ServiceSummary service) {
+        RolloutSummary rollout = service.getRollout();
+        boolean back = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
+                || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED;
+        return (back ? "going back: " : "") + rollout.getDone() + " of " + count(rollout.getSlots(), "slot") + " run "
+                + shortImage(service)
+                + (rollout.hasEstimate() ? ", " + about(rollout.getEstimate().getSeconds()) + " left" : "");
+    }
+
+    /** What a rollout waits for, counted down to that time of the state clock. */
+    static List<String> waits(RolloutSummary rollout, long clockMillis) {
+        return rollout.getWaitsList().stream().map(wait -> {
+            long seconds = Math.ceilDiv(wait.getUntilClockMillis() - clockMillis, 1_000);
+            return wait.getWords()
+                    + (seconds > 0 ? ": " + GoDuration.print(Duration.ofSeconds(seconds)) + " left" : "");
+        }).toList();
+    }
+
+    static Look look(Group group) {
+        return switch (group) {
+            case GROUP_BROKEN -> Look.BAD;
+            case GROUP_WAITS -> Look.WAITS;
+            case GROUP_ROLLING_OUT, GROUP_RUNS, GROUP_UNSPECIFIED, UNRECOGNIZED -> Look.GOOD;
+        };
+    }
+
+    static String count(long number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
+    }
+
+    /** Never more exact than it is. */
+    private static String about(long seconds) {
+        if (seconds < 90) {
+            return "about " + Math.max(5, Math.round(seconds / 5.0) * 5) + " s";
+        }
+        long minutes = Math.round(seconds / 60.0);
+        return "about " + (minutes < 90 ? minutes + " min" : Math.round(minutes / 60.0) + " h");
+    }
+
+    private static String memory(long bytes) {
+        return bytes < 1_000 * MIB ? rough(bytes / MIB) + " MiB" : rough(bytes / GIB) + " GiB";
+    }
+
+    private static String cpu(long nanoCpus) {
+        return String.format(Locale.ROOT, "%.2f", nanoCpus / NANOS);
+    }
+
+    /** With a decimal below ten. */
+    private static String rough(double value) {
+        return BigDecimal.valueOf(value).setScale(value < 10 ? 1 : 0, RoundingMode.HALF_UP).stripTrailingZeros()
+                .toPlainString();
+    }
+}

@@ -1,0 +1,90 @@
+package dev.mure.cli.command.ui;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.MethodDescriptor;
+import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.MessageStream;
+import dev.mure.cli.process.CommandException;
+import dev.mure.v1.RequestId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** Passes calls of the Control API on to whichever manager answers. Of a request only its body goes on. */
+final class ControlProxy {
+    private static final String PATH = "/mure.v1.Control/";
+    /** Flags and length before a message of a stream. */
+    private static final int PREFIX_BYTES = 5;
+    /** A log that is silent for longer is opened anew by its page: who vanished does not say so. */
+    private static final Duration SILENCE = Duration.ofMinutes(1);
+
+    private final ControlClient client;
+
+    ControlProxy(ControlClient client) {
+        this.client = client;
+    }
+
+    void serve(UiExchange exchange) throws IOException {
+        String path = exchange.path();
+        MethodDescriptor method = path.startsWith(PATH)
+                ? RequestId.getDescriptor().getFile().findServiceByName("Control")
+                        .findMethodByName(path.substring(PATH.length()))
+                : null;
+        if (method == null || method.isClientStreaming()) {
+            throw new ControlException(Code.UNIMPLEMENTED, "there is no such method for pages");
+        }
+        byte[] body = exchange.body();
+        if (!method.isServerStreaming()) {
+            exchange.answer(client.passOn(method, body));
+            return;
+        }
+        byte[] request = Arrays.copyOfRange(body, Math.min(PREFIX_BYTES, body.length), body.length);
+        // Only a page knows that its manager has gone silent or is cut off from the others.
+        int first = exchange.parameters("elsewhere").isEmpty() ? 0 : 1;
+        try (MessageStream<ByteString> stream = open(method.getName(), request, first)) {
+            exchange.stream(() -> next(stream), stream);
+        }
+    }
+
+    /** Asks for the overview once. Code that has not run yet, here and in the manager, makes the first one of a large cluster late. */
+    void warmUp() {
+        try (MessageStream<ByteString> stream = open("WatchCluster", UiJson.of(_ -> {}), 0)) {
+            byte[] _ = next(stream);
+        } catch (IOException | CommandException e) {
+            // The page says it, if it lasts.
+        }
+    }
+
+    private MessageStream<ByteString> open(String method, byte[] request, int first) {
+        String trouble = "none answers";
+        boolean said = false;
+        for (int tries = first; tries < first + client.managerCount(); tries++) {
+            try {
+                return client.streams().passOn(method, request, tries);
+            } catch (IOException e) {
+                // What a living manager said is worth more than how a dead one is missing.
+                boolean answered = e.getCause() instanceof ControlException;
+                if (answered || (!said && client.managerCount() == 1)) {
+                    trouble = String.valueOf(e.getMessage());
+                }
+                said |= answered;
+            }
+        }
+        throw new ControlException(Code.UNAVAILABLE,
+                said ? trouble : "cannot reach a manager at " + client.addresses() + ": " + trouble);
+    }
+
+    private static byte @Nullable [] next(MessageStream<ByteString> stream) {
+        try {
+            ByteString message = stream.next(SILENCE);
+            return message == null ? null : message.toByteArray();
+        } catch (IOException e) {
+            throw new ControlException(Code.UNAVAILABLE, e.getCause() instanceof ControlException
+                    ? String.valueOf(e.getMessage())
+                    : "lost the manager: " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package dev.mure.cli.command.ui;
+
+import com.google.protobuf.ByteString;
+import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.DuplexStream;
+import dev.mure.v1.ExecRequest;
+import dev.mure.v1.StartExec;
+import dev.mure.v1.TaskCommand;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import dev.mure.v1.TerminalSize;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code Exec} for browsers, which can't go on sending in a request whose answer has begun. The page names its shell with {@code id}:
+ * <ul>
+ * <li>{@code /shell/start?id&task&word…&rows&columns} answers with a stream of {@code TaskOutput}, and the command ends with it;
+ * <li>{@code /shell/input?id} has the bytes that were typed;
+ * <li>{@code /shell/size?id&rows&columns}.
+ * </ul>
+ */
+final class ExecSessions {
+    static final String PATH = "/shell/";
+
+    private final ControlClient client;
+    private final Map<String, DuplexStream<TaskOutput>> running = new ConcurrentHashMap<>();
+
+    ExecSessions(ControlClient client) {
+        this.client = client;
+    }
+
+    void serve(UiExchange exchange) throws IOException {
+        String id = parameter(exchange, "id");
+        switch (exchange.path().substring(PATH.length())) {
+            case "start" -> start(id, exchange);
+            case "input" -> send(id, TaskInput.newBuilder().setData(ByteString.copyFrom(exchange.body())), exchange);
+            case "size" -> send(id, TaskInput.newBuilder().setSize(size(exchange)), exchange);
+            default -> throw new ControlException(Code.UNIMPLEMENTED, "a shell takes start, input and size");
+        }
+    }
+
+    private void start(String id, UiExchange exchange) throws IOException {
+        StartExec.Builder start = StartExec.newBuilder().setTarget(parameter(exchange, "task"))
+                .setCommand(TaskCommand.newBuilder().addAllCommand(exchange.parameters("word")).setInput(true)
+                        .setTerminal(size(exchange)).addEnv("TERM=xterm"));
+        try (DuplexStream<TaskOutput> stream =
+                client.streams().exec(ExecRequest.newBuilder().setStart(start).build())) {
+            running.put(id, stream);
+            try {
+                exchange.stream(() -> next(stream), stream);
+            } finally {
+                running.remove(id, stream);
+            }
+        }
+    }
+
+    private static byte @Nullable [] next(DuplexStream<TaskOutput> stream) {
+        try {
+            TaskOutput output = stream.next();
+            return output == null ? null : UiJson.of(json -> {
+                if (output.hasExitCode()) {
+                    json.name("exitCode").value(output.getExitCode());
+                } else {
+                    json.name("data").value(Base64.getEncoder().encodeToString(output.getData().toByteArray()));
+                }
+            });
+        } catch (IOException e) {
+            throw new ControlException(Code.UNAVAILABLE,
+                    "the connection to the command was lost, which ended it: " + e.getMessage());
+        }
+    }
+
+    private void send(String id, TaskInput.Builder input, UiExchange exchange) throws IOException {
+        DuplexStream<TaskOutput> stream = running.get(id);
+        if (stream == null) {
+            throw new ControlException(Code.NOT_FOUND, "that shell has ended");
+        }
+        stream.send(ExecRequest.newBuilder().setInput(input).build());
+        exchange.answer(UiJson.of(_ -> {}));
+    }
+
+    private static TerminalSize size(UiExchange exchange) {
+        return TerminalSize.newBuilder().setRows(number(exchange, "rows")).setColumns(number(exchange, "columns"))
+                .build();
+    }
+
+    private static int number(UiExchange exchange, String name) {
+        String text = parameter(exchange, name);
+        if (!text.matches("[1-9]\\d{0,3}")) {
+            throw new ControlException(Code.INVALID_ARGUMENT, name + ": expected a number from 1 to 9999");
+        }
+        return Integer.parseInt(text);
+    }
+
+    private static String parameter(UiExchange exchange, String name) {
+        return exchange.parameters(name).stream().findFirst()
+                .orElseThrow(() -> new ControlException(Code.INVALID_ARGUMENT, name + " is missing"));
+    }
+}

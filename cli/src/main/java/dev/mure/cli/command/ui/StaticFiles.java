@@ -1,0 +1,32 @@
+package dev.mure.cli.command.ui;
+
+import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The files of the pages, which are in the jar beside this class. */
+final class StaticFiles {
+    private static final Pattern FILE = Pattern.compile("(?:/[a-z-]+)+\\.(html|js|css|svg)");
+    private static final Map<String, String> TYPES =
+            Map.of("html", "text/html", "js", "text/javascript", "css", "text/css", "svg", "image/svg+xml");
+
+    private StaticFiles() {}
+
+    static void send(String path, UiExchange exchange) throws IOException {
+        Matcher file = FILE.matcher(path.equals("/") ? "/index.html" : path);
+        try (InputStream in = file.matches() ? StaticFiles.class.getResourceAsStream(resource(file.group())) : null) {
+            if (in == null) {
+                throw new ControlException(Code.NOT_FOUND, "there is no such page");
+            }
+            exchange.answer(200, TYPES.get(file.group(1)) + "; charset=utf-8", in.readAllBytes());
+        }
+    }
+
+    private static String resource(String path) {
+        return path.equals("/preact.js") ? "htm/standalone.module.js" : "pages" + path;
+    }
+}

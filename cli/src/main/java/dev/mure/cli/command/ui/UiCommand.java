@@ -1,0 +1,76 @@
+package dev.mure.cli.command.ui;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.GetSwarmStatusRequest;
+import dev.mure.v1.GetSwarmStatusResponse;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.util.concurrent.CountDownLatch;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure ui}: the cluster in a browser. */
+public final class UiCommand implements Command {
+    private static final int MAX_PORT = 65_535;
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[OPTIONS]", "Look at the cluster in a browser.", "",
+                "Serves the pages on 127.0.0.1 until Ctrl-C. They may do what you may do, so the address has a key: keep it"
+                        + " to yourself. From another machine: ssh -L PORT:127.0.0.1:PORT.")
+                .flag("--no-open", "Only print the address. Else $BROWSER or the desktop's browser opens it.")
+                .value("-p", "--port", "PORT", "Port to listen on. Default: a free one.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        Flags flags = invocation.flags();
+        flags.noArguments();
+        int port = flags.has("--port") ? flags.count("--port", MAX_PORT) : 0;
+        // Else a wrong address or certificate would be told only in the browser.
+        GetSwarmStatusResponse _ = invocation.client().call(GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
+                GetSwarmStatusResponse.getDefaultInstance());
+        try (UiServer server =
+                UiServer.start(port, invocation.client(), invocation.context(), invocation.managerFlags())) {
+            server.warmUp();
+            invocation.out().append(server.address()).append('\n').flush();
+            if (!flags.isSet("--no-open") && !open(server.addressForOnce(), invocation.environment())) {
+                invocation.err().append("mure: no browser here: open that address in yours, after 'ssh -L "
+                        + server.port() + ":127.0.0.1:" + server.port() + " THIS_MACHINE' if it is elsewhere\n")
+                        .flush();
+            }
+            new CountDownLatch(1).await();
+        } catch (IOException e) {
+            throw new CommandException(ExitCode.FAILURE,
+                    "can't listen on 127.0.0.1:" + port + " (" + e.getMessage() + "): choose another --port, or none");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return ExitCode.OK;
+    }
+
+    /** Whether a browser was started. */
+    private static boolean open(String address, CliEnvironment environment) {
+        String opener = environment.variable("BROWSER");
+        if (opener == null && System.getProperty("os.name", "").startsWith("Mac")) {
+            opener = "open";
+        }
+        if (opener == null && environment.variable("DISPLAY") == null
+                && environment.variable("WAYLAND_DISPLAY") == null) {
+            return false;
+        }
+        try {
+            new ProcessBuilder(opener == null ? "xdg-open" : opener, address).redirectOutput(Redirect.DISCARD)
+                    .redirectError(Redirect.DISCARD).start().getOutputStream().close();
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,159 @@
+package dev.mure.cli.command.ui;
+
+import com.google.gson.stream.JsonWriter;
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URLDecoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** One request of a browser and its answer, whole or as a stream of the Connect protocol. */
+final class UiExchange {
+    private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
+            + " img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
+    /** Managers take no more. */
+    private static final int MAX_REQUEST_BYTES = 4 << 20;
+    private static final Duration PING_PERIOD = Duration.ofSeconds(1);
+    private static final int MESSAGE = 0;
+    private static final int END = 2;
+    private static final int PING = 4;
+
+    private final HttpExchange http;
+    private boolean streaming;
+
+    /** Where the messages of a stream come from. */
+    interface Source {
+        /** Null at the end. */
+        byte @Nullable [] next();
+    }
+
+    UiExchange(HttpExchange http) {
+        this.http = http;
+    }
+
+    boolean isGet() {
+        return http.getRequestMethod().equals("GET");
+    }
+
+    String path() {
+        return Objects.requireNonNullElse(http.getRequestURI().getRawPath(), "");
+    }
+
+    /** Empty if there is none. */
+    String header(String name) {
+        return Objects.requireNonNullElse(http.getRequestHeaders().getFirst(name), "");
+    }
+
+    /** The values of that name in the query. */
+    List<String> parameters(String name) {
+        return Stream.of(Objects.requireNonNullElse(http.getRequestURI().getRawQuery(), "").split("&"))
+                .filter(pair -> pair.startsWith(name + '='))
+                .map(pair -> URLDecoder.decode(pair.substring(name.length() + 1), StandardCharsets.UTF_8))
+                .toList();
+    }
+
+    byte[] body() throws IOException {
+        byte[] body = http.getRequestBody().readNBytes(MAX_REQUEST_BYTES + 1);
+        if (body.length > MAX_REQUEST_BYTES) {
+            throw new ControlException(Code.INVALID_ARGUMENT, "a request may have 4 MiB at most");
+        }
+        return body;
+    }
+
+    void answer(byte[] json) throws IOException {
+        answer(200, "application/json", json);
+    }
+
+    void answer(int status, String type, byte[] body) throws IOException {
+        begin(status, type, body.length);
+        http.getResponseBody().write(body);
+    }
+
+    /**
+     * Sends all that comes. That a browser has gone is noticed only by writing to it, so pings go between the messages.
+     *
+     * @param origin what the source waits for; closed when nobody listens any more
+     */
+    void stream(Source source, Closeable origin) throws IOException {
+        begin(200, "application/connect+json", 0);
+        streaming = true;
+        Thread pinger = Thread.ofVirtual().name("mure-ui-ping").start(() -> ping(origin));
+        try {
+            for (byte[] message = source.next(); message != null; message = source.next()) {
+                send(MESSAGE, message);
+            }
+            send(END, UiJson.of(_ -> {}));
+        } finally {
+            // Not while it writes: that would close the connection.
+            synchronized (this) {
+                pinger.interrupt();
+            }
+        }
+    }
+
+    private void ping(Closeable origin) {
+        try (origin) {
+            while (true) {
+                send(PING, new byte[0]);
+                Thread.sleep(PING_PERIOD);
+            }
+        } catch (IOException | InterruptedException e) {
+            // The stream is over.
+        }
+    }
+
+    private synchronized void send(int flags, byte[] message) throws IOException {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new IOException("the stream is over");
+        }
+        OutputStream out = http.getResponseBody();
+        out.write(
+                ByteBuffer.allocate(5 + message.length).put((byte) flags).putInt(message.length).put(message).array());
+        out.flush();
+    }
+
+    /** Says it as a manager would. */
+    void fail(CommandException failure) throws IOException {
+        Code code = failure instanceof ControlException refusal
+                ? refusal.code()
+                : failure.exitCode() == ExitCode.OUTCOME_UNKNOWN ? Code.UNKNOWN : Code.UNAVAILABLE;
+        if (streaming) {
+            send(END, UiJson.of(json -> error(json.name("error").beginObject(), code, failure).endObject()));
+            return;
+        }
+        answer(switch (code) {
+            case UNAUTHENTICATED -> 401;
+            case PERMISSION_DENIED -> 403;
+            case NOT_FOUND, UNIMPLEMENTED -> 404;
+            case UNAVAILABLE -> 503;
+            case UNKNOWN, INTERNAL -> 500;
+            default -> 400;
+        }, "application/json", UiJson.of(json -> error(json, code, failure)));
+    }
+
+    private static JsonWriter error(JsonWriter json, Code code, CommandException failure) throws IOException {
+        return json.name("code").value(code.text()).name("message").value(failure.getMessage());
+    }
+
+    private void begin(int status, String type, int length) throws IOException {
+        Headers headers = http.getResponseHeaders();
+        headers.set("Content-Type", type);
+        headers.set("Content-Security-Policy", POLICY);
+        headers.set("X-Content-Type-Options", "nosniff");
+        headers.set("Referrer-Policy", "no-referrer");
+        headers.set("Cache-Control", "no-store");
+        http.sendResponseHeaders(status, length);
+    }
+}

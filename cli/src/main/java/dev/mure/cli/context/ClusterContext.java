@@ -1,0 +1,128 @@
+package dev.mure.cli.context;
+
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import dev.mure.node.template.JsonTreeWriter;
+import java.io.IOException;
+import java.io.StringReader;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A named way to a cluster.
+ *
+ * @param hosts addresses of managers, as {@code --host} takes them; at least one
+ * @param credentials for {@code tcp://}; null without
+ */
+public record ClusterContext(String name, String description, List<String> hosts, @Nullable ClientCredentials credentials) {
+    /** What a name must be, for messages. */
+    public static final String NAMES =
+            "1 to 64 characters, a-z, A-Z, 0-9, '_', '.', '+' and '-', the first a letter or digit";
+
+    private static final int MAX_NAME = 64;
+
+    public ClusterContext {
+        hosts = List.copyOf(hosts);
+    }
+
+    /** Whether a context can have that name. It is a file name too. */
+    public static boolean isName(String text) {
+        if (text.isEmpty() || text.length() > MAX_NAME || !isAlphanumeric(text.charAt(0))) {
+            return false;
+        }
+        for (int i = 0; i < text.length(); i++) {
+            if (!isAlphanumeric(text.charAt(i)) && "_.+-".indexOf(text.charAt(i)) < 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean isAlphanumeric(char character) {
+        return (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z')
+                || (character >= '0' && character <= '9');
+    }
+
+    /** The same under another name. */
+    public ClusterContext named(String otherName) {
+        return new ClusterContext(otherName, description, hosts, credentials);
+    }
+
+    /** As it is kept and exported. Has the private key. */
+    public String json() {
+        Map<String, Object> tree = new LinkedHashMap<>();
+        tree.put("Name", name);
+        tree.put("Description", description);
+        tree.put("Hosts", hosts);
+        if (credentials != null) {
+            tree.put("CA", credentials.authority());
+            tree.put("Certificate", credentials.certificate());
+            tree.put("Key", credentials.key());
+        }
+        return JsonTreeWriter.indented(tree) + '\n';
+    }
+
+    /**
+     * Reads {@link #json}. Fields that are not known are ignored.
+     *
+     * @throws IllegalArgumentException when it is not that, with a line that says why
+     */
+    public static ClusterContext parse(String json) {
+        Fields fields = new Fields();
+        try (JsonReader reader = new JsonReader(new StringReader(json))) {
+            fields.read(reader);
+        } catch (IOException | IllegalStateException | NumberFormatException e) {
+            throw new IllegalArgumentException("it is not the JSON of a context", e);
+        }
+        return fields.context();
+    }
+
+    /** Read token by token: binding to a class would cost start-up time. */
+    private static final class Fields {
+        private final Map<String, String> texts = new LinkedHashMap<>();
+        private final List<String> hosts = new ArrayList<>();
+
+        void read(JsonReader reader) throws IOException {
+            reader.beginObject();
+            while (reader.hasNext()) {
+                String name = reader.nextName();
+                if (name.equals("Hosts")) {
+                    reader.beginArray();
+                    while (reader.hasNext()) {
+                        hosts.add(reader.nextString());
+                    }
+                    reader.endArray();
+                } else if (reader.peek() == JsonToken.STRING) {
+                    texts.put(name, reader.nextString());
+                } else {
+                    reader.skipValue();
+                }
+            }
+            reader.endObject();
+        }
+
+        ClusterContext context() {
+            String name = texts.getOrDefault("Name", "");
+            if (!isName(name)) {
+                throw new IllegalArgumentException("it has no valid name");
+            }
+            if (hosts.isEmpty()) {
+                throw new IllegalArgumentException("it has no hosts");
+            }
+            String authority = texts.get("CA");
+            String certificate = texts.get("Certificate");
+            String key = texts.get("Key");
+            String description = texts.getOrDefault("Description", "");
+            if (authority == null && certificate == null && key == null) {
+                return new ClusterContext(name, description, hosts, null);
+            }
+            if (authority == null || certificate == null || key == null) {
+                throw new IllegalArgumentException("it lacks one of CA, Certificate and Key");
+            }
+            return new ClusterContext(name, description, hosts, ClientCredentials.of(authority, certificate, key));
+        }
+    }
+}

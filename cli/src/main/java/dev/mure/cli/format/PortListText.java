@@ -1,0 +1,63 @@
+package dev.mure.cli.format;
+
+import dev.mure.docker.DockerText;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.PortConfig;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** Published ports as lists show them. */
+public final class PortListText {
+    private PortListText() {}
+
+    /** As Docker's tables have them: {@code *:8080->80/tcp}, with commas between. */
+    public static String print(List<PortConfig> ports) {
+        StringBuilder text = new StringBuilder();
+        for (PortConfig port : ports) {
+            text.append(text.isEmpty() ? "" : ",").append("*:").append(port.getPublishedPort()).append("->")
+                    .append(port.getTargetPort()).append('/').append(DockerText.of(port.getProtocol()));
+        }
+        return text.toString();
+    }
+
+    /**
+     * Those that every node answers on, as Docker's list of services has them: neighbours together, {@code *:8000-8002->80/tcp} or
+     * {@code *:8000-8002->8000-8002/tcp}.
+     */
+    public static String printRanges(List<IngressPort> ports) {
+        List<IngressPort> sorted = new ArrayList<>(ports);
+        sorted.sort(Comparator.comparing(IngressPort::getProtocol).thenComparingInt(IngressPort::getPublishedPort));
+        StringBuilder text = new StringBuilder();
+        int from = 0;
+        for (int i = 1; i <= sorted.size(); i++) {
+            if (i == sorted.size() || !goesOn(sorted, from, i)) {
+                text.append(text.isEmpty() ? "" : ", ").append(range(sorted.get(from), sorted.get(i - 1)));
+                from = i;
+            }
+        }
+        return text.toString();
+    }
+
+    /** Whether a port belongs to the range that began with another one. */
+    private static boolean goesOn(List<IngressPort> ports, int from, int next) {
+        IngressPort first = ports.get(from);
+        IngressPort port = ports.get(next);
+        int step = next == from + 1
+                ? port.getTargetPort() - first.getTargetPort()
+                : ports.get(from + 1).getTargetPort() - first.getTargetPort();
+        return port.getProtocol() == first.getProtocol() && port.getOnlyAt().equals(first.getOnlyAt())
+                && port.getPublishedPort() == first.getPublishedPort() + next - from
+                && (step == 0 || step == 1) && port.getTargetPort() == first.getTargetPort() + step * (next - from);
+    }
+
+    private static String range(IngressPort first, IngressPort last) {
+        String where = first.getOnlyAt().indexOf(':') < 0 ? first.getOnlyAt() : "[" + first.getOnlyAt() + "]";
+        return (where.isEmpty() ? "*" : where) + ":" + range(first.getPublishedPort(), last.getPublishedPort()) + "->"
+                + range(first.getTargetPort(), last.getTargetPort()) + "/" + DockerText.of(first.getProtocol());
+    }
+
+    private static String range(int first, int last) {
+        return first == last ? Integer.toString(first) : first + "-" + last;
+    }
+}

@@ -1,0 +1,66 @@
+package dev.mure.cli;
+
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.properties.HasReturnType.Predicates.rawReturnType;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import org.junit.jupiter.api.Test;
+
+/** The arrows inside the command line, and what it must not load: each library costs start-up time. */
+class CliArchitectureTest {
+    private static final JavaClasses CLASSES =
+            new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
+                    .importPackages("dev.mure.cli");
+
+    @Test
+    void usesOnlyFewLibraries() {
+        classes().should().onlyDependOnClassesThat()
+                .resideInAnyPackage("dev.mure.cli..", "dev.mure.backup", "dev.mure.docker..", "dev.mure.features",
+                        "dev.mure.compose", "dev.mure.node", "dev.mure.spec",
+                        "dev.mure.node.registry", "dev.mure.node.template", "dev.mure.v1",
+                        "dev.mure.lab..",
+                        "com.google.protobuf",
+                        "com.google.gson.stream",
+                        "picocli",
+                        "org.jspecify..", "java..", "javax.net.ssl", "com.sun.net.httpserver")
+                .check(CLASSES);
+    }
+
+    @Test
+    void loadsYamlOnlyForStacks() {
+        noClasses().that().resideOutsideOfPackage("dev.mure.cli.command.stack").should().dependOnClassesThat()
+                .resideInAPackage("dev.mure.compose").check(CLASSES);
+    }
+
+    @Test
+    void loadsAServerOnlyForThePages() {
+        noClasses().that().resideOutsideOfPackage("dev.mure.cli.command.ui").should().dependOnClassesThat()
+                .resideInAPackage("com.sun.net.httpserver").check(CLASSES);
+    }
+
+    @Test
+    void loadsTheLabOnlyToRunOne() {
+        noClasses().that().resideOutsideOfPackage("..command.lab..").should().dependOnClassesThat()
+                .resideInAPackage("dev.mure.lab..").check(CLASSES);
+        noClasses().should().callMethodWhere(target(rawReturnType("dev.mure.client.MureClient")))
+                .because("that client needs gRPC, and is not on the class path").check(CLASSES);
+    }
+
+    @Test
+    void hasNoCycles() {
+        slices().matching("dev.mure.cli.(**)").should().beFreeOfCycles().check(CLASSES);
+    }
+
+    @Test
+    void formatsWithoutKnowingWhatFor() {
+        noClasses().that().resideInAPackage("dev.mure.cli.format..").should().dependOnClassesThat()
+                .resideInAnyPackage("dev.mure.cli.command..", "dev.mure.cli.connect..", "dev.mure.cli.progress..",
+                        "dev.mure.cli.process..")
+                .check(CLASSES);
+    }
+}

@@ -1,0 +1,115 @@
+package dev.mure.cli.command.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.TestWithManager;
+import dev.mure.node.NodeAddress;
+import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.ManagerRole;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeView;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DoctorCommandTest extends TestWithManager {
+
+    @Test
+    void saysWhatIsMissingAndHowToGetIt() throws IOException {
+        HostSystem machine = new HostSystem(directory);
+        assertThat(machine.engine(Path.of("/var/run/docker.sock")).words())
+                .isEqualTo("there is no container engine at /var/run/docker.sock");
+        assertThat(machine.limits().words()).isEqualTo("the kernel can't limit cpu and memory");
+
+        Path groups = Files.createDirectories(directory.resolve("sys/fs/cgroup"));
+        Files.writeString(groups.resolve("cgroup.controllers"), "cpuset cpu io\n");
+        assertThat(machine.limits().words()).isEqualTo("the kernel can't limit memory");
+        Files.createDirectory(groups.resolve("memory"));
+        assertThat(machine.limits().isWell()).isTrue();
+    }
+
+    @Test
+    void namesPackagesAsTheMachineHasThem() throws IOException {
+        PackageManager packages = new PackageManager(directory);
+        assertThat(packages.install("docker.io")).isEqualTo("apt install docker.io");
+        install("usr/bin/dnf");
+        assertThat(packages.install(List.of("iproute2", "nftables", "conntrack")))
+                .isEqualTo("dnf install iproute nftables conntrack-tools");
+        install("usr/bin/apt");
+        assertThat(packages.install("docker.io")).isEqualTo("apt install docker.io");
+    }
+
+    @Test
+    void saysWhatNetworksNeed() throws IOException {
+        assertThat(NetworkChecks.look(directory)).isEqualTo(
+                new Diagnosis("networks", "services can't have them without ip, nft, wg, conntrack, wireguard-go",
+                        "apt install iproute2 nftables wireguard-tools conntrack wireguard-go"));
+
+        Files.createDirectories(directory.resolve("sys/module/wireguard"));
+        install("sbin/ip", "usr/bin/wg", "usr/sbin/conntrack");
+        assertThat(NetworkChecks.look(directory).cure()).isEqualTo("apt install nftables");
+        install("usr/sbin/nft");
+        assertThat(NetworkChecks.look(directory).isWell()).isTrue();
+
+        Files.delete(directory.resolve("sys/module/wireguard"));
+        install("usr/bin/wireguard-go");
+        assertThat(NetworkChecks.look(directory).words()).isEqualTo("the kernel has neither WireGuard nor /dev/net/tun");
+        Files.createDirectories(directory.resolve("dev/net/tun"));
+        assertThat(NetworkChecks.look(directory).isWell()).isTrue();
+    }
+
+    private void install(String... programs) throws IOException {
+        for (String program : programs) {
+            Path file = directory.resolve(program);
+            Files.createDirectories(file.getParent());
+            assertThat(Files.createFile(file).toFile().setExecutable(true)).isTrue();
+        }
+    }
+
+    @Test
+    void asksAnEngineWhoItIs() throws IOException {
+        try (StubHttpManager noEngine = StubHttpManager.onUnixSocket(directory.resolve("docker.sock"))) {
+            assertThat(noEngine.requests()).isEmpty();
+            assertThat(new HostSystem(directory).engine(Path.of("/docker.sock")).words())
+                    .isEqualTo("what answers at /docker.sock is no container engine");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20.10.24+dfsg1, false", "28.5.2, false", "dev, false", "29.0.0-rc.1, true", "100.1, true"})
+    void saysWhenAnEngineIsNewerThanAnyTested(String version, boolean newer) {
+        Diagnosis diagnosis = HostSystem.engineVersion(version, Path.of("/docker.sock"));
+        assertThat(diagnosis.isWell()).isTrue();
+        assertThat(diagnosis.words().contains("newer than any that this release was tested with")).isEqualTo(newer);
+    }
+
+    @Test
+    void triesToReachTheOtherNodes() throws IOException {
+        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + other.getLocalPort();
+            assertThat(HostSystem.reach("n2", new NodeAddress("127.0.0.1", other.getLocalPort())).isWell()).isTrue();
+            manager.answer("ListNodes", ListNodesResponse.newBuilder()
+                    .addNodes(NodeView.newBuilder()
+                            .setNode(Node.newBuilder().setName("n2")
+                                    .setManager(ManagerRole.newBuilder().setGrpcAddress(address))))
+                    .build());
+            assertThat(mure("doctor").out()).contains("ok     n2          answers at " + address + "\n");
+        }
+    }
+
+    @Test
+    void aWrongAddressIsNamed() {
+        CliRun run = mure("doctor", "a b");
+        assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run.err()).startsWith("mure: invalid value \"a b\" for MANAGER: expected HOST[:PORT]");
+    }
+}

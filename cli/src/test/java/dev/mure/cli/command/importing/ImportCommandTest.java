@@ -1,0 +1,149 @@
+package dev.mure.cli.command.importing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Empty;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.TestWithManager;
+import dev.mure.v1.ImportView;
+import dev.mure.v1.ListImportsResponse;
+import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.NodeView;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The command against an engine whose answers are given. */
+class ImportCommandTest extends TestWithManager {
+
+    private static final String DB =
+            """
+            {"ID": "db", "Version": {"Index": 7}, "Spec": {"Name": "db", "Mode": {"Replicated": {"Replicas": 1}},
+             "TaskTemplate": {"ContainerSpec": {"Image": "redis:7",
+               "Mounts": [{"Type": "volume", "Source": "data", "Target": "/data"}]}}}}""";
+    private static final String RUNNING =
+            """
+            [{"ServiceID": "db", "Slot": 1, "NodeID": "s1", "DesiredState": "running", "Status": {"State": "running"}}]""";
+    private static final String TASKS = "tasks?filters=%7B%22service%22%3A%5B%22db%22%5D%7D";
+    private static final String UPDATE = "update?version=7";
+
+    private StubHttpManager engine;
+
+    @BeforeEach
+    void startEngine() throws IOException {
+        engine = StubHttpManager.onUnixSocket(directory.resolve("engine.sock"));
+    }
+
+    @AfterEach
+    void stopEngine() throws IOException {
+        engine.close();
+    }
+
+    private void says(String path, String json) {
+        engine.answer(path, (out, _) -> out.write(("HTTP/1.1 200 OK\r\n\r\n" + json).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private CliRun move() {
+        return mure("import", "--from", engine.address(), "--timeout", "1s");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {"Platform": {"Name": "Mure"}}     | active   | is Mure itself
+            {"Components": [{"Name": "Mure"}]} | active   | is Mure itself
+            {}                                 | active   | is a worker
+            {}                                 | inactive | is in no swarm
+            {}                                 | locked   | is locked
+            <p>It works</p>                    | active   | expected JSON
+            """)
+    void refusesWhatIsNoManagerOfASwarm(String version, String state, String words) {
+        says("version", version);
+        says("info", "{\"Swarm\": {\"LocalNodeState\": \"" + state + "\"}}");
+        CliRun run = move();
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.err()).hasLineCount(1).contains(engine.address(), words);
+        assertThat(manager.requests()).isEmpty();
+    }
+
+    @Test
+    void needsASocket() {
+        Path none = directory.resolve("none.sock");
+        assertThat(mure("import", "--from", none.toString()).err()).contains("expected unix://PATH");
+        assertThat(mure("import", "--from", "unix://" + none).err()).contains("no such socket");
+    }
+
+    /** Up to the point where Mure has prepared the service. */
+    private void prepared() {
+        says("version", "{}");
+        says("info", "{\"Swarm\": {\"LocalNodeState\": \"active\", \"ControlAvailable\": true}}");
+        says("nodes", "[{\"ID\": \"s1\", \"Status\": {\"State\": \"ready\"}}]");
+        says("services", "[" + DB + "]");
+        says("db", DB);
+        says("tasks", RUNNING);
+        says("configs", "[]");
+        says("secrets", "[]");
+        Stream.of("ListNetworks", "ListFiles", "PlanImport", "GetSwarmStatus", "CreateService", "RemoveService",
+                "AdvanceImport")
+                .forEach(method -> manager.answer(method, Empty.getDefaultInstance()));
+        manager.answer("ListNodes",
+                ListNodesResponse.newBuilder().addNodes(NodeView.newBuilder().setNode(Node.newBuilder()
+                        .setId("m1").setName("h1").setState(NodeState.NODE_STATE_READY)
+                        .setAvailability(Node.Availability.ACTIVE)
+                        .setDescription(NodeDescription.newBuilder().setSwarmNodeId("s1")))).build());
+        manager.answer("ListImports", (out, in) -> {
+            ListImportsResponse.Builder imports = ListImportsResponse.newBuilder();
+            if (manager.bodies("CreateService").size() > manager.bodies("RemoveService").size()) {
+                imports.addImportsBuilder().setProgress(ImportView.Progress.GOOD).getArrivalBuilder()
+                        .setSwarmServiceId("db");
+            }
+            StubHttpManager.ok(imports.build()).send(out, in);
+        });
+    }
+
+    @Test
+    void goesOnWhenTheSwarmHasALeaderAgain() {
+        prepared();
+        engine.refuse(UPDATE, 500, "", "The swarm does not have a leader.");
+        says(UPDATE, "{}");
+        Stream.of(RUNNING, RUNNING, "[]").forEach(tasks -> says(TASKS, tasks));
+        assertThat(move().out()).endsWith("""
+                step 1 of 1: db
+                  preparing containers in Mure
+                  stopping in the swarm
+                  starting in Mure
+                  runs in Mure
+                """);
+    }
+
+    @Test
+    void startsNothingWhileATaskOfTheSwarmMayWrite() {
+        prepared();
+        says(UPDATE, "{}");
+        says(TASKS, RUNNING);
+        says(TASKS, RUNNING.replaceFirst("running", "remove"));
+        CliRun run = move();
+        assertThat(run.err()).contains("db: its tasks in the swarm have not ended (after 1s");
+        assertThat(run.exitCode()).isEqualTo(ExitCode.ROLLED_BACK);
+        assertThat(manager.bodies("AdvanceImport")).isEmpty();
+    }
+
+    @Test
+    void stopsNothingThatWentToAnotherNodeSinceThePlan() {
+        prepared();
+        says(TASKS, RUNNING.replace("s1", "s2"));
+        assertThat(move().err()).contains("db: has changed in the swarm since it was planned");
+        assertThat(engine.bodies(UPDATE)).isEmpty();
+        assertThat(manager.bodies("RemoveService")).hasSize(1);
+    }
+}

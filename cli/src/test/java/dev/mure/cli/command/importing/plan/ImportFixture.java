@@ -1,0 +1,162 @@
+package dev.mure.cli.command.importing.plan;
+
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.mure.docker.JsonObjectReader;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.swarm.SwarmNetwork;
+import dev.mure.docker.swarm.SwarmNode;
+import dev.mure.docker.swarm.SwarmService;
+import dev.mure.docker.swarm.SwarmTask;
+import dev.mure.docker.swarm.UnreadableService;
+import dev.mure.v1.Arrival;
+import dev.mure.v1.CreateFileRequest;
+import dev.mure.v1.ImportView;
+import dev.mure.v1.Label;
+import dev.mure.v1.Network;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.NodeState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Three machines {@code h1} to {@code h3}, whose ids are {@code s1} … in the swarm and {@code m1} … in Mure, with the service {@code db} on the second. */
+final class ImportFixture {
+
+    final Map<String, SwarmNetwork> networks = new HashMap<>();
+    final Map<String, CreateFileRequest> files = new HashMap<>();
+    final List<SwarmNode> swarmNodes = new ArrayList<>();
+    final List<Node.Builder> nodes = new ArrayList<>();
+    final Map<String, Network> ownNetworks = new HashMap<>();
+    final Map<String, ByteString> ownConfigs = new HashMap<>();
+    private final List<UnreadableService> unreadable = new ArrayList<>();
+    private final Map<String, JsonObject> services = new HashMap<>();
+    private final Map<String, List<SwarmTask>> tasks = new HashMap<>();
+    private final Map<String, ImportView> imports = new HashMap<>();
+    /** What the next sentences are about. */
+    private String name = "";
+
+    ImportFixture() {
+        for (int i = 1; i <= 3; i++) {
+            swarmNodes.add(new SwarmNode("s" + i, "h" + i, true, "active", List.of(), List.of()));
+            nodes.add(Node.newBuilder().setId("m" + i).setName("h" + i).setState(NodeState.NODE_STATE_READY)
+                    .setAvailability(Node.Availability.ACTIVE)
+                    .setDescription(NodeDescription.newBuilder().setSwarmNodeId("s" + i)));
+        }
+        service("db", "s2");
+    }
+
+    ImportFixture service(String next, String... nodeIds) {
+        name = next;
+        services.put(name, new JsonObject());
+        return set("ID", name)
+                .set("Spec", "{Name: " + name + ", Labels: {}, EndpointSpec: {}, TaskTemplate: {Placement: {}}}")
+                .container("Image", "'redis:7'").set("Spec.Mode.Replicated.Replicas", "" + nodeIds.length)
+                .tasks("running", nodeIds);
+    }
+
+    /** @param json may do without quotes */
+    ImportFixture set(String path, String json) {
+        List<String> keys = List.of(path.split("\\."));
+        JsonObject part = json();
+        for (String key : keys.subList(0, keys.size() - 1)) {
+            part = part.asMap().computeIfAbsent(key, _ -> new JsonObject()).getAsJsonObject();
+        }
+        part.add(keys.getLast(), JsonParser.parseString(json));
+        return this;
+    }
+
+    ImportFixture container(String field, String json) {
+        return set("Spec.TaskTemplate.ContainerSpec." + field, json);
+    }
+
+    ImportFixture volume(String source) {
+        return container("Mounts", "[{Type: volume, Source: '" + source + "', Target: '/data'}]");
+    }
+
+    ImportFixture in(String driver, String... names) {
+        for (String network : names) {
+            networks.put("id-" + network, new SwarmNetwork(network, driver, List.of(),
+                    Network.newBuilder().setSubnet("10.0.1.0/24").build(), false));
+        }
+        return set("Spec.TaskTemplate.Networks",
+                Stream.of(names).map(network -> "{Target: id-" + network + "}").toList().toString());
+    }
+
+    /** @param kind {@code Secret} or {@code Config} */
+    ImportFixture file(String kind) {
+        files.put("key", CreateFileRequest.newBuilder().setName("key")
+                .addLabels(Label.newBuilder().setKey("of").setValue("the shop")).build());
+        return container(kind + "s", "[{" + kind + "ID: x, " + kind + "Name: key}]");
+    }
+
+    /** @param nodeIds of slot 1, 2 …; empty where there is no such slot */
+    ImportFixture tasks(String state, String... nodeIds) {
+        tasks.put(name, IntStream.range(0, nodeIds.length).filter(i -> !nodeIds[i].isEmpty())
+                .mapToObj(i -> new SwarmTask(name, i + 1L, nodeIds[i], state, "running", "")).toList());
+        return this;
+    }
+
+    ImportFixture parked(boolean back, String... nodeIds) {
+        return set("Spec", service().stopped(List.of(nodeIds), back)).tasks("running");
+    }
+
+    ImportFixture imported(Arrival.Phase phase, String... nodeIds) {
+        imports.put(name, ImportView.newBuilder()
+                .setArrival(Arrival.newBuilder().setPhase(phase).addAllNodeIds(List.of(nodeIds))).build());
+        return this;
+    }
+
+    ImportFixture updated() {
+        imports.computeIfPresent(name, (_, view) -> view.toBuilder().setUpdated(true).build());
+        return this;
+    }
+
+    /** Gives the service a port that Mure cannot read. */
+    ImportFixture unreadable() throws InvalidFieldException {
+        JsonObjectReader json = new JsonObjectReader(set("Spec.EndpointSpec.Ports", "[{Protocol: sctp, TargetPort: 1}]").json());
+        unreadable.add(UnreadableService.of(json,
+                catchThrowableOfType(InvalidFieldException.class, () -> new SwarmService(json))));
+        services.remove(name);
+        return this;
+    }
+
+    JsonObject json() {
+        return Objects.requireNonNull(services.get(name));
+    }
+
+    SwarmService service() {
+        return read(json());
+    }
+
+    private static SwarmService read(JsonObject json) {
+        try {
+            return new SwarmService(new JsonObjectReader(json));
+        } catch (InvalidFieldException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    SwarmInventory swarm() {
+        return new SwarmInventory("unix:///e.sock", swarmNodes, services.values().stream().map(ImportFixture::read).toList(),
+                tasks, networks, files, files, unreadable);
+    }
+
+    MureInventory mure() {
+        return new MureInventory(nodes.stream().map(Node.Builder::build).toList(), imports, ownNetworks, ownConfigs,
+                Set.of());
+    }
+
+    ImportPlan plan(String... wanted) {
+        return new ImportPlan(swarm(), mure(), List.of(wanted));
+    }
+}

@@ -1,0 +1,80 @@
+package dev.mure.cli.command.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.process.ExitCode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What the reference says of variables, files and exit codes, held against the sources. */
+class EnvironmentReferenceTest {
+
+    /** What Mure sets for its tasks, or for its own processes. */
+    private static final Set<String> NOT_FOR_USERS_TO_SET = Set.of("MURE_NODE_ID", "MURE_SERVICE_NAME", "MURE_TASK_DIR",
+            "MURE_TASK_ID", "MURE_TASK_SLOT", "MURE_AOT_RECORD", "MURE_ENV_", "MURE_EXEC", "MURE_FIRST_ARGS",
+            "MURE_LAB_FOLDER");
+
+    @Test
+    void namesTheVariablesThatProgramsRead() throws IOException {
+        Set<String> read = found("\\bMURE_[A-Z_]+", "agent", "cli", "common", "manager", "packages");
+        read.removeAll(NOT_FOR_USERS_TO_SET);
+
+        assertThat(names(EnvironmentReference.VARIABLES).filter(name -> name.startsWith("MURE_")))
+                .as("Surroundings.VARIABLES").containsExactlyInAnyOrderElementsOf(read);
+    }
+
+    @Test
+    void namesTheFilesAndSocketsOfThePackages() throws IOException {
+        Set<String> used = found("/(etc/mure|run/mure)/[a-z]+\\.[a-z]+|/var/lib/mure[a-z-]*", "packages");
+
+        assertThat(names(EnvironmentReference.PLACES)).containsAll(used).contains("/run/mure/docker.sock");
+    }
+
+    @Test
+    void namesAllExitCodes() {
+        assertThat(ExitCode.all()).doesNotHaveDuplicates().hasSize(
+                (int) Stream.of(ExitCode.class.getFields()).filter(field -> field.getType() == ExitCode.class).count());
+    }
+
+    private static Stream<String> names(List<Glossary> glossaries) {
+        return glossaries.stream().flatMap(glossary -> glossary.entries().stream()).map(Glossary.Entry::name);
+    }
+
+    /** In what the modules ship, but for the list itself. */
+    private static Set<String> found(String regex, String... modules) throws IOException {
+        Pattern pattern = Pattern.compile(regex);
+        Set<String> found = new TreeSet<>();
+        for (Path directory : sourceDirectories(modules)) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                for (Path file : files.filter(Files::isRegularFile).filter(file -> !file.endsWith("Surroundings.java"))
+                        .toList()) {
+                    pattern.matcher(Files.readString(file, StandardCharsets.ISO_8859_1)).results()
+                            .map(MatchResult::group).forEach(found::add);
+                }
+            }
+        }
+        return found;
+    }
+
+    private static List<Path> sourceDirectories(String... modules) throws IOException {
+        List<Path> wanted = Stream.of(modules).map(module -> Path.of("..", module)).toList();
+        Stream.Builder<Path> found = Stream.builder();
+        for (Path module : wanted) {
+            // Some have modules in them.
+            try (Stream<Path> inner = Files.list(module)) {
+                Stream.concat(Stream.of(module), inner).map(directory -> directory.resolve("src/main"))
+                        .filter(Files::isDirectory).forEach(found::add);
+            }
+        }
+        return found.build().toList();
+    }
+}

@@ -1,0 +1,60 @@
+package dev.mure.cli.command.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class HelpCommandTest {
+
+    @Test
+    void pageFitsATerminalAndItsCommandsStayWhole() {
+        String page = """
+                # Trouble
+
+                <!-- A note. -->
+
+                1. **Look** at [the ports](#ports) of the
+                   [nodes](nodes.md#all), with `mure node ls`.
+
+                   ```
+                   mure service ls --format '{{.Name}} **' | sort --reverse
+                   ```
+
+                | Cause | Seen | Cure |
+                |---|---|---|
+                | `a\\|b` | It stops. | |
+
+                | Code | Meaning |
+                |---|---|
+                | 0 | Done. |
+                """;
+
+        assertThat(MarkdownRenderer.of(page, 36, link -> "see " + link)).isEqualTo("""
+                TROUBLE
+
+                1. Look at "the ports" of the nodes
+                   (see nodes.md#all), with
+                   `mure node ls`.
+
+                       mure service ls --format '{{.Name}} **' | sort --reverse
+
+                `a|b`
+                    Seen: It stops.
+
+                0
+                    Done.
+                """);
+    }
+
+    @Test
+    void linksLeadToCommandsOrFiles() {
+        HelpTopics topics = new HelpTopics(Optional.of(Path.of("../docs")));
+
+        assertThat(topics.wayTo("on-call", "security.md#operators")).isEqualTo("mure help security");
+        assertThat(topics.wayTo("on-call", "reference/service.md#mure-service-ls")).isEqualTo("mure help service");
+        assertThat(topics.wayTo("files", "../install.md")).isEqualTo("mure help install");
+        assertThat(topics.wayTo("on-call", "developers/rules.md")).isEqualTo("../docs/developers/rules.md");
+    }
+}

@@ -1,0 +1,100 @@
+package dev.mure.cli.command.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.SampleViews;
+import dev.mure.cli.testing.TestWithManager;
+import dev.mure.v1.ExplainResponse;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeView;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateNodeResponse;
+import java.util.Arrays;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** {@code mure node update --availability drain --wait}. */
+class DrainFollowerTest extends TestWithManager {
+
+    @BeforeEach
+    void drained() {
+        manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
+        availability(Node.Availability.DRAIN);
+        manager.answer("Explain", ExplainResponse.newBuilder()
+                .addExplanations(Explanation.newBuilder().setCause("node-draining")
+                        .addDetails("redis.1: update-parallelism allows no further task of its service to stop"))
+                .addExplanations(Explanation.newBuilder().setCause("program-ended").addDetails("tried on h1"))
+                .build());
+    }
+
+    private void availability(Node.Availability availability) {
+        manager.answer("ListNodes", ListNodesResponse.newBuilder()
+                .addNodes(NodeView.newBuilder().setNode(Node.newBuilder().setId("n1").setAvailability(availability)))
+                .build());
+    }
+
+    private void running(int tasks) {
+        ListTasksResponse.Builder answer = ListTasksResponse.newBuilder()
+                .addTasks(
+                        SampleViews.task("old", 9, 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_SHUTDOWN, 9, ""))
+                .addTasks(SampleViews.running(8, 1).toBuilder().setLost(true));
+        for (int slot = 1; slot <= tasks; slot++) {
+            answer.addTasks(SampleViews.running(slot, 1));
+        }
+        manager.answer("ListTasks", answer.build());
+    }
+
+    private CliRun drain(String... more) {
+        String[] arguments = {"node", "update", "--availability", "drain", "--wait", "h1"};
+        return mure(Stream.concat(Arrays.stream(arguments), Arrays.stream(more))
+                .toArray(String[]::new));
+    }
+
+    @Test
+    void showsHowTheTasksLeave() {
+        running(2); // Before it is drained.
+        running(2);
+        running(1);
+        running(0);
+        assertThat(drain()).isEqualTo(new CliRun(ExitCode.OK, """
+                h1
+                overall progress: 0 out of 2 tasks have left
+                overall progress: 1 out of 2 tasks have left
+                overall progress: 2 out of 2 tasks have left
+                """, ""));
+    }
+
+    @Test
+    void saysWhatHoldsItUpAndEndsWhenNothingMoves() {
+        running(1);
+        assertThat(drain()).isEqualTo(new CliRun(ExitCode.TIMED_OUT, """
+                h1
+                overall progress: 0 out of 1 tasks have left
+                waiting: redis.1: update-parallelism allows no further task of its service to stop
+                """,
+                "mure: node h1 is not empty: 1 task is still there, without progress for 10m0s; see 'mure explain h1'\n"));
+    }
+
+    @Test
+    void endsWhenSomebodyTakesTheNodeIntoUseAgain() {
+        running(1);
+        availability(Node.Availability.ACTIVE);
+        CliRun run = drain("--quiet");
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.out()).isEqualTo("h1\n");
+        assertThat(run.err()).startsWith("mure: node h1 is not drained any more");
+    }
+
+    @Test
+    void isForADrainOnly() {
+        assertThat(mure("node", "update", "--availability", "pause", "--wait", "h1").err())
+                .startsWith("mure: --wait goes with --availability drain");
+        assertThat(mure("node", "update", "--wait", "h1").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+    }
+}

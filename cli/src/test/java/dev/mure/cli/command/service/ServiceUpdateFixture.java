@@ -1,0 +1,41 @@
+package dev.mure.cli.command.service;
+
+import dev.mure.cli.testing.SampleViews;
+import dev.mure.cli.testing.TestWithManager;
+import dev.mure.v1.GetServiceResponse;
+import dev.mure.v1.Label;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.UpdateServiceResponse.Effect;
+import java.util.List;
+
+/** A test of updates of the service {@code redis}. */
+abstract class ServiceUpdateFixture extends TestWithManager {
+    static final ServiceSpec CURRENT = current();
+
+    private static ServiceSpec current() {
+        ServiceSpec.Builder spec =
+                SampleViews.redisSpec().toBuilder().addLabels(label("a", "1")).addLabels(label("c", "3"));
+        spec.getTaskBuilder().getContainerBuilder().addAllEnv(List.of("Z=1", "A=2", "M=3")).addLabels(label("x", "1"))
+                .addArgs("old");
+        return spec.build();
+    }
+
+    static Label label(String key, String value) {
+        return Label.newBuilder().setKey(key).setValue(value).build();
+    }
+
+    void answer(Effect effect) {
+        answer(CURRENT, effect);
+    }
+
+    /** The service is like that, and an update of it has that effect. */
+    void answer(ServiceSpec current, Effect effect) {
+        manager.answer("GetService",
+                GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpec(current)).setIndex(99)
+                        .build())
+                .answer("UpdateService",
+                        UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(2).setIndex(100)
+                                .setEffect(effect).build());
+    }
+}

@@ -1,0 +1,280 @@
+package dev.mure.cli.command.top;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.v1.Cells;
+import dev.mure.v1.ClusterSummary;
+import dev.mure.v1.ListTasksResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What is on the screen after keys, at a size. */
+class ScreenFrameTest {
+
+    private static final Map<String, String> KEYS = Map.of("up", "\033[A", "down", "\033OB", "enter", "\r", "esc",
+            "\033", "erase", "\177", "pgdn", "\033[6~", "pgup", "\033[5~", "tab", "\t", "ctrl-c", "\003", "f5",
+            "\033[15~");
+
+    /** Empty when the keys lead out. */
+    private static Optional<ViewState> after(TopSnapshot sight, String keys, int rows, int columns) {
+        Optional<ViewState> view = Optional.of(ViewState.START);
+        for (String word : keys.split(" ", -1)) {
+            for (KeyPress key : KeyPress.parse(KEYS.getOrDefault(word, word))) {
+                view = view.flatMap(before -> new ScreenFrame(sight, before, rows, columns).press(key));
+            }
+        }
+        return view;
+    }
+
+    private static String screen(TopSnapshot sight, String keys, int rows, int columns) {
+        return text(new ScreenFrame(sight, after(sight, keys, rows, columns).orElseThrow(), rows, columns).lines());
+    }
+
+    private static String text(List<StyledLine> lines) {
+        return lines.stream().map(line -> line.print(false) + '\n').collect(Collectors.joining());
+    }
+
+    private static String chosen(String screen) {
+        return screen.lines().filter(line -> line.startsWith("▌")).map(line -> line.split(" ", -1)[1]).findFirst()
+                .orElse("");
+    }
+
+    @Test
+    void whatNeedsSomebodyComesFirst() {
+        assertThat(screen(SampleCluster.sight(), "", 21, 120)).isEqualTo("""
+                2 things are broken, 1 waits for you.
+                49 of 51 tasks run, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, without w4 (it is down).
+
+                ● Broken 2
+                ▌ w4          node                                 down since 13:56
+                ▌                                                  on w4, start the agent again
+                  importer    ✗               0/1                  task: non-zero exit (1); crash loop: 12 restarts in a row
+                                                                   | 530 Login incorrect
+
+                ● Waits for you 1
+                  checkout    ■□□             3/3                  canary: the first slots are done: promote or resume to go on
+
+                ● Rolling out 1                     MEMORY    CPU
+                  web         ■■◧□□           5/5  212 MiB   0.30  2 of 5 slots run web:1.10.0, about 2 min left
+                                                                   web.3 runs on w1, min-healthy: 4s left
+
+                ● Runs 2                            MEMORY    CPU
+                  api         ███████████▨  39/40                  api:4.2
+                  db          ■               1/1    2 GiB   1.00  postgres:17
+
+                ↑↓ move  enter open  / find  n nodes  q quit
+                """);
+    }
+
+    @Test
+    void onANarrowScreenTheWordsStandBelowAndTheRestIsCounted() {
+        assertThat(screen(SampleCluster.sight(), "j", 12, 72)).isEqualTo("""
+                2 things are broken, 1 waits for you.
+                49 of 51 tasks run, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, without
+                w4 (it is down).
+
+                ● Broken 2
+                  w4          node
+                    down since 13:56
+                    on w4, start the agent again
+                ▌ importer    ✗               0/1
+                ▌   task: non-zero exit (1); crash loop: 12 restarts in a row
+                ▌   | 530 Login incorrect
+                ↑↓ move  enter open  / find  n nodes  q quit            ↓ 13 more lines
+                """);
+    }
+
+    @Test
+    void nodesAreOneLineEachTheWorstFirst() {
+        assertThat(screen(SampleCluster.sight(), "n", 10, 80)).isEqualTo("""
+                2 things are broken, 1 waits for you.
+                49 of 51 tasks run, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, without w4 (it
+                is down).
+
+                Nodes 2                     TASKS   MEMORY    CPU  SET ASIDE
+                ▌ w4  down     ▨                1                  0 of 24 GiB, 0 of 2 CPU
+                  w1  ready    ██████████░░    48  2.2 GiB   1.30  8.6 of 24 GiB, 1.1 of 2 CPU
+
+                Managers  ✗ m1 is unreachable  ● m2 leads  ○ m3
+                ↑↓ move  enter open  / find  n services  q quit
+                """);
+    }
+
+    @Test
+    void anOpenedServiceHasItsTasksWithWhatTheyUse() {
+        TopSnapshot sight = SampleCluster.sight();
+        sight = sight.with(sight.answers().withTasks(Optional.of(SampleCluster.parse(ListTasksResponse.newBuilder(), """
+                tasks { task { id: "t10" slot: 10 } service_name: "web" node_name: "w1" cell: CELL_OLDER }
+                tasks { task { id: "t2" slot: 2 } service_name: "web" cell: CELL_WAITING }
+                tasks { task { id: "history" slot: 2 } service_name: "web" node_name: "w4" }
+                """).build())));
+
+        assertThat(screen(sight, "/web enter", 11, 100)).isEqualTo("""
+                web  ■■◧□□  5/5
+                web:1.10.0, revision 2. In use: 2.2 GiB, 1.30 CPU, without w4 (it is down).
+
+                2 of 5 slots run web:1.10.0, about 2 min left
+                  web.3 runs on w1, min-healthy: 4s left
+
+                Tasks 2    NODE   MEMORY    CPU
+                ◌ web.2                          waits for a node
+                □ web.10   w1    1.5 MiB   0.00  runs an older revision
+
+                ↑↓ scroll  esc back  q quit
+                """);
+    }
+
+    @Test
+    void anOpenedTroubleIsToldAsByExplain() {
+        assertThat(screen(SampleCluster.sight(), "j enter", 24, 100)).contains("""
+                importer.1: task: non-zero exit (1); crash loop: 12 restarts in a row
+                  | connecting
+                  | 530 Login incorrect
+                  next step: mend it
+                    mure service logs importer
+                """);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            f5                  | w4
+            k up                | w4
+            j down              | checkout
+            jjjjjjjjjj          | db
+            G k                 | api
+            G g                 | w4
+            pgdn                | web
+            G pgup pgup         | w4
+            jj enter j esc      | checkout
+            /SHOP               | checkout
+            /shop down          | api
+            /postgres           | db
+            /w1                 | w1
+            /quit               | ''
+            /dbx erase          | db
+            /db enter esc       | db
+            /db enter esc esc k | api
+            /nothing enter esc  | w4
+            n j                 | w1
+            tab /1              | w1
+            n j esc             | w4
+            """)
+    void keysLeadToARowWhichIsSeen(String keys, String row) {
+        assertThat(chosen(screen(SampleCluster.sight(), keys, 12, 120))).isEqualTo(row);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"q", "ctrl-c", "enter q", "/web ctrl-c", "n q", "/web enter q"})
+    void keysLeadOut(String keys) {
+        assertThat(after(SampleCluster.sight(), keys, 24, 80)).isEmpty();
+    }
+
+    @Test
+    void anOpenedRowScrollsToItsEndAndNoFurther() {
+        assertThat(screen(SampleCluster.sight(), "j enter G j j k j", 7, 100)).contains("Asking for its tasks")
+                .doesNotContain("connecting");
+    }
+
+    @Test
+    void theChosenRowIsFollowedIntoAnotherGroupAndLeftWhenItIsGone() {
+        ViewState importer = after(SampleCluster.sight(), "j", 10, 120).orElseThrow();
+        ViewState opened = after(SampleCluster.sight(), "j enter", 10, 120).orElseThrow();
+        TopSnapshot mended = SampleCluster.sight(SampleCluster.news("services { id: 'importer' name: 'importer' group: GROUP_RUNS }"));
+        TopSnapshot removed = SampleCluster.sight(SampleCluster.news("removed_service_ids: 'importer'"));
+
+        assertThat(chosen(text(new ScreenFrame(mended, importer, 10, 120).lines()))).isEqualTo("importer");
+        assertThat(chosen(text(new ScreenFrame(removed, importer, 10, 120).lines()))).isEqualTo("w4");
+        assertThat(text(new ScreenFrame(removed, opened, 10, 120).lines())).startsWith("It was removed.");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "G", "n", "j enter", "enter G", "/日本語"})
+    void everySizeIsFilledAndNeverExceeded(String keys) {
+        for (int rows : new int[]{1, 2, 3, 5, 24, 100}) {
+            for (int columns : new int[]{2, 3, 5, 10, 20, 40, 80, 300}) {
+                assertThat(new ScreenFrame(SampleCluster.sight(), after(SampleCluster.sight(), keys, rows, columns).orElseThrow(), rows,
+                        columns).lines()).hasSize(rows).allMatch(line -> line.width() < columns);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "n", "enter", "/x enter", "n enter"})
+    void whatUsersWroteGivesTheTerminalNoOrders(String keys) {
+        TopSnapshot sight = SampleCluster.sight(SampleCluster.news("""
+                whole: true stale: true staleness { reason: EVIL }
+                cluster { managers { name: EVIL } explanations { summary: EVIL details: EVIL } }
+                nodes { id: "n" name: EVIL agent: true group: GROUP_WAITS explanation { summary: EVIL step: EVIL } }
+                services {
+                  id: "s" name: EVIL stack: EVIL image: EVIL group: GROUP_BROKEN rollout { waits { words: EVIL } }
+                  explanation { name: EVIL summary: EVIL last_output: EVIL command: EVIL }
+                }
+                """.replace("EVIL", "'x\\033]0;title\\007\\r\\n\\302\\2332J\\342\\200\\256'")));
+
+        assertThat(new ScreenFrame(sight, after(sight, keys, 40, 200).orElseThrow(), 40, 200).lines())
+                .extracting(line -> line.print(true).replaceAll("\033\\[[0-9;]*m", ""))
+                .anyMatch(line -> line.contains("x?]0;title?  ?2J?"))
+                .noneMatch(line -> line.matches("(?s).*[\\p{Cc}\\p{Cf}].*"));
+    }
+
+    @Test
+    void aLostManagerIsMentionedAfterTwoSecondsAndNoLongerWhenOneAnswers() {
+        TopSnapshot lost = SampleCluster.sight().at(Duration.ofSeconds(1)).lost("");
+        TopSnapshot later = lost.lost("this manager is locked").at(Duration.ofSeconds(3)).lost("");
+
+        assertThat(screen(lost.at(Duration.ofMillis(2_900)), "", 24, 120)).startsWith("2 things are broken")
+                .contains("min-healthy: 2s left");
+        assertThat(screen(lost.at(Duration.ofSeconds(70)), "", 24, 120))
+                .startsWith("The picture is 1m10s old: no manager answers\n").contains("min-healthy\n");
+        assertThat(later.doubt()).contains("The picture is 3s old: this manager is locked");
+        assertThat(later.heard(later.picture()).doubt()).isEmpty();
+    }
+
+    @Test
+    void soIsALostLeader() {
+        ClusterPicture stale =
+                SampleCluster.sight(SampleCluster.news("stale: true staleness { reason: '2 of 3 managers are unreachable' }")).picture();
+        TopSnapshot first = SampleCluster.sight().heard(stale);
+
+        assertThat(first.doubt()).isEmpty();
+        assertThat(first.at(Duration.ofSeconds(2)).heard(stale).doubt())
+                .contains("The picture may be out of date: 2 of 3 managers are unreachable");
+        assertThat(TopSnapshot.of(stale, Duration.ZERO).doubt()).isPresent();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            broken: 4 waiting: 3       | 4 things are broken, 3 wait for you.
+            broken: 1 rolling_out: 1   | 1 thing is broken.
+            waiting: 1                 | 1 thing waits for you.
+            rolling_out: 2 services: 2 | 2 services roll out; nothing needs you.
+            services: 8                | All 8 services run.
+            nodes: 1                   | Nothing runs yet.
+            """)
+    void theHeadingIsASentence(String cluster, String heading) {
+        assertThat(TopText.heading(SampleCluster.parse(ClusterSummary.newBuilder(), cluster).build())).isEqualTo(heading);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            runs: 999 failed: 1            | ███████████✗
+            runs: 50 older: 49 starting: 1 | ██████▄░░░░░
+            waiting: 25                    | ◌◌◌◌◌◌◌◌◌◌◌◌
+            """)
+    void manyCellsAreABarInWhichNoKindVanishes(String cells, String bar) {
+        assertThat(TaskGlyphs.of(SampleCluster.parse(Cells.newBuilder(), cells).build(), 24).print(false)).isEqualTo(bar);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"abcdef, 6, abcdef", "abcdef, 5, abcd…", "日本語です, 6, 日本…", "a🚀b🚀c, 4, a🚀…", "abc, 0, ''"})
+    void linesAreCutByColumns(String text, int width, String cut) {
+        assertThat(StyledLine.of(text).cut(width).print(false)).isEqualTo(cut);
+    }
+}

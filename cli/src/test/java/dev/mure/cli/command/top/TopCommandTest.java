@@ -1,0 +1,76 @@
+package dev.mure.cli.command.top;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.TestWithManager;
+import dev.mure.v1.GetClusterResponse;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Without a terminal. {@code TopIT} has one. */
+class TopCommandTest extends TestWithManager {
+
+    private static final String OLDER = "{\"error\":{\"code\":\"unimplemented\"}}";
+
+    @BeforeEach
+    void isThere() {
+        manager.answer("GetCluster", GetClusterResponse.getDefaultInstance());
+    }
+
+    @Test
+    void printsTheWholePictureOnceAndWithoutColours() {
+        manager.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE.toBuilder().setMore(true).build(),
+                SampleCluster.news("services { id: 'z' name: 'zebra' group: GROUP_RUNS }"))));
+        manager.answer("GetUsage", SampleCluster.USAGE);
+
+        CliRun run = mure("top");
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(run.out()).startsWith("2 things are broken, 1 waits for you.\n")
+                .containsSubsequence("Broken 2", "Runs 3", "2 GiB", "zebra", "Nodes 2", "m2 leads", "■ runs")
+                .doesNotContain("\033", "▌");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"NO_COLOR, 1, false", "TERM, dumb, false", "NO_COLOR, '', true"})
+    void coloursCanBeTurnedOff(String variable, String value, boolean coloured) {
+        manager.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE))).answer("GetUsage", SampleCluster.USAGE);
+
+        CliRun run = CliRun.onTerminal(Map.of("MURE_HOST", manager.address(), variable, value), 100, "top", "--once");
+
+        assertThat(run.out()).contains("importer");
+        assertThat(run.out().contains("\033")).isEqualTo(coloured);
+    }
+
+    @Test
+    void goesPastAnOlderManagerAndDoesWithoutWhatTasksUse() throws IOException {
+        manager.answer("WatchCluster", StubHttpManager.stream(List.of(), OLDER));
+        try (StubHttpManager newer = StubHttpManager.onUnixSocket(directory.resolve("newer.sock"))) {
+            newer.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE)))
+                    .refuse("GetUsage", 501, "unimplemented", "no such method");
+
+            CliRun run = CliRun.of(Map.of("MURE_HOST", manager.address() + ',' + newer.address()), new FakeTime(), "top");
+
+            assertThat(run.out()).contains("on 1 of 2 nodes.\n");
+        }
+    }
+
+    @Test
+    void saysWhenAllManagersAreOlder() {
+        manager.answer("WatchCluster", StubHttpManager.stream(List.of(), OLDER));
+
+        CliRun run = mure("top");
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.err()).startsWith("mure: top: needs a newer version on the managers").hasLineCount(1);
+    }
+}

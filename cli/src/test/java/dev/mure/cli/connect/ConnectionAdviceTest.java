@@ -1,0 +1,31 @@
+package dev.mure.cli.connect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.node.UnresponsiveManager;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ConnectionAdviceTest {
+
+    @TempDir
+    private Path root;
+
+    private String advice(Path directory) {
+        return ConnectionAdvice.whereNobodyAnswers(new Endpoint.UnixSocket(directory.resolve("mure.sock")), new UnresponsiveManager(root));
+    }
+
+    @Test
+    void anotherClusterIsAdvisedOnlyWhereThereIsNone() throws IOException {
+        Path directory = Files.createDirectory(root.resolve("node"));
+        assertThat(advice(directory)).startsWith("start one with 'mure manager --init'");
+        Files.createDirectory(directory.resolve("certificates"));
+        assertThat(advice(directory)).isEqualTo(
+                "this machine belongs to a cluster already: name one of its managers with --host");
+        Files.createFile(directory.resolve("raft-identity"));
+        assertThat(advice(directory)).isEqualTo("its manager does not run: mure manager --data-dir " + directory);
+    }
+}

@@ -1,0 +1,66 @@
+package dev.mure.cli.format;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.testing.SampleViews;
+import dev.mure.v1.DesiredState;
+import dev.mure.v1.Restart;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
+import dev.mure.v1.TaskView;
+import org.junit.jupiter.api.Test;
+
+class TaskProblemTextTest {
+    /** Prepared five seconds ago, at state time 100 s; may start at 140 s. */
+    private static TaskView waiting(int restartsInARow) {
+        Task task = Task.newBuilder().setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_READY))
+                .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_READY).setClockMillis(100_000)
+                        .setAt(SampleViews.secondsAgo(5)))
+                .setRestart(Restart.newBuilder().setInARow(restartsInARow).setNotBeforeClockMillis(140_000))
+                .build();
+        return TaskView.newBuilder().setTask(task).build();
+    }
+
+    @Test
+    void tellsWhenTheNextRestartIs() {
+        assertThat(TaskProblemText.words(waiting(4), SampleViews.NOW))
+                .isEqualTo("crash loop: 4 restarts in a row, next in 35s");
+        assertThat(TaskProblemText.words(waiting(4), SampleViews.NOW.plusSeconds(34).plusMillis(1)))
+                .isEqualTo("crash loop: 4 restarts in a row, next in 1s");
+        assertThat(TaskProblemText.words(waiting(4), SampleViews.NOW.plusSeconds(35)))
+                .isEqualTo("crash loop: 4 restarts in a row, next is due");
+    }
+
+    @Test
+    void leavesTheTimeOutWhereItIsNotKnown() {
+        TaskView.Builder task = waiting(2).toBuilder();
+        task.getTaskBuilder().getStatusBuilder().clearClockMillis();
+
+        assertThat(TaskProblemText.words(task.build(), SampleViews.NOW)).isEqualTo("crash loop: 2 restarts in a row");
+        assertThat(TaskProblemText.words(task.build())).isEqualTo("crash loop: 2 restarts in a row");
+    }
+
+    @Test
+    void saysNothingOfASingleRestartOrARunningTask() {
+        assertThat(TaskProblemText.words(waiting(1), SampleViews.NOW)).isEmpty();
+        TaskView.Builder running = waiting(4).toBuilder();
+        running.getTaskBuilder().getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING);
+        assertThat(TaskProblemText.words(running.build(), SampleViews.NOW)).isEmpty();
+    }
+
+    @Test
+    void beginsWithTheReason() {
+        assertThat(TaskProblemText.words(waiting(1).toBuilder().setTrouble("no such image: web:9").build()))
+                .isEqualTo("no such image: web:9");
+        assertThat(TaskProblemText.words(waiting(4).toBuilder().setTrouble("no such image: web:9").build(), SampleViews.NOW))
+                .isEqualTo("no such image: web:9; crash loop: 4 restarts in a row, next in 35s");
+    }
+
+    @Test
+    void tellsTheTasksOwnError() {
+        TaskView.Builder waiting = waiting(4).toBuilder();
+        waiting.getTaskBuilder().getStatusBuilder().setError("no suitable node");
+        assertThat(TaskProblemText.words(waiting.build(), SampleViews.NOW)).isEqualTo("no suitable node");
+    }
+}

@@ -1,0 +1,122 @@
+package dev.mure.cli.progress;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.Endpoint;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.cli.testing.FakeTime;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.WatchServiceRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ServiceWatchSourceTest {
+    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final ServiceProgress FIRST = ServiceProgress.newBuilder().setIndex(11).build();
+    private static final ServiceProgress SECOND = ServiceProgress.newBuilder().setIndex(12).build();
+
+    @TempDir
+    Path directory;
+    private final FakeTime time = new FakeTime();
+
+    private ServiceWatchSource watch(StubHttpManager... managers) {
+        List<Endpoint> endpoints =
+                List.of(managers).stream().map(manager -> Endpoint.parse(manager.address(), "--host", () -> {
+                    throw new AssertionError("no TLS here");
+                })).toList();
+        return new ServiceWatchSource(new ControlClient(endpoints, time), "redis-id", 10, time);
+    }
+
+    @Test
+    void goesOnAtAnotherManagerWhenTheStreamBreaks() throws IOException {
+        try (StubHttpManager killed = StubHttpManager.onUnixSocket(directory.resolve("a"));
+                StubHttpManager other = StubHttpManager.onUnixSocket(directory.resolve("b"))) {
+            killed.answer("WatchService", StubHttpManager.stream(List.of(FIRST), ""));
+            other.answer("WatchService", StubHttpManager.openStream(List.of(SECOND)));
+
+            try (ServiceWatchSource watched = watch(killed, other)) {
+                assertThat(watched.next(LONG)).isEqualTo(new ProgressSource.Changed(FIRST));
+                assertThat(watched.next(LONG)).isEqualTo(new ProgressSource.Changed(SECOND));
+            }
+            assertThat(request(killed).getMinIndex()).isEqualTo(10);
+            assertThat(request(other))
+                    .isEqualTo(WatchServiceRequest.newBuilder().setService("redis-id").setMinIndex(11).build());
+        }
+    }
+
+    private static WatchServiceRequest request(StubHttpManager manager) throws IOException {
+        byte[] body = manager.bodies("WatchService").getFirst();
+        return WatchServiceRequest.parser().parseFrom(body, 5, body.length - 5);
+    }
+
+    @Test
+    void tellsThatTheServiceIsGone() throws IOException {
+        try (StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"))) {
+            manager.answer("WatchService", StubHttpManager.stream(List.of(FIRST), "{}"))
+                    .refuse("WatchService", 404, "not_found", "service redis-id not found");
+
+            try (ServiceWatchSource watched = watch(manager)) {
+                assertThat(watched.next(LONG)).isEqualTo(new ProgressSource.Changed(FIRST));
+                assertThat(watched.next(LONG)).isEqualTo(new ProgressSource.Removed());
+            }
+        }
+    }
+
+    @Test
+    void endsSoonWhenNobodyIsThereAnyMore() throws IOException {
+        StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"));
+        manager.close();
+
+        assertLost(manager, Duration.ofSeconds(3));
+    }
+
+    @Test
+    void givesUpAfterAMinuteWithoutALeader() throws IOException {
+        try (StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"))) {
+            manager.refuse("WatchService", 503, "unavailable", "no leader");
+
+            assertLost(manager, Duration.ofSeconds(60));
+        }
+    }
+
+    /** The change was made, so it must not end as if nothing had been. */
+    private void assertLost(StubHttpManager manager, Duration after) {
+        try (ServiceWatchSource watched = watch(manager)) {
+            assertThat(watched.next(LONG)).isInstanceOfSatisfying(ProgressSource.Failed.class, failed -> {
+                assertThat(failed.failure().exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN);
+                assertThat(failed.failure())
+                        .hasMessageContaining("lost contact with the managers at " + manager.address());
+            });
+        }
+        assertThat(time.elapsed()).isBetween(after, after.plusSeconds(2));
+    }
+
+    @Test
+    void passesAnErrorOn() throws IOException {
+        try (StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"))) {
+            manager.refuse("WatchService", 403, "permission_denied", "not you");
+
+            try (ServiceWatchSource watched = watch(manager)) {
+                assertThat(watched.next(LONG)).isInstanceOfSatisfying(ProgressSource.Failed.class,
+                        failed -> assertThat(failed.failure()).hasMessage("not you"));
+            }
+        }
+    }
+
+    @Test
+    void saysThatNothingHappened() throws IOException {
+        try (StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"))) {
+            manager.answer("WatchService", StubHttpManager.openStream(List.of()));
+
+            try (ServiceWatchSource watched = watch(manager)) {
+                assertThat(watched.next(Duration.ofMillis(1))).isEqualTo(new ProgressSource.Nothing());
+            }
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package dev.mure.cli.testing;
+
+import dev.mure.cli.Mure;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.InterruptHooks;
+import dev.mure.cli.process.Screen;
+import dev.mure.cli.process.TimeSource;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * A run of the whole command line inside the test.
+ *
+ * @param exitCode how it ended
+ * @param out what it wrote to standard output
+ * @param err what it wrote to standard error
+ */
+public record CliRun(ExitCode exitCode, String out, String err) {
+
+    /** Runs a command against a manager. */
+    public static CliRun of(StubHttpManager manager, String... arguments) {
+        return of(Map.of("MURE_HOST", manager.address()), new FakeTime(), arguments);
+    }
+
+    /** Runs a command on a terminal. */
+    public static CliRun onTerminal(StubHttpManager manager, int columns, String... arguments) {
+        return onTerminal(Map.of("MURE_HOST", manager.address()), columns, arguments);
+    }
+
+    /** The same with these environment variables. */
+    public static CliRun onTerminal(Map<String, String> variables, int columns, String... arguments) {
+        return of(variables, new FakeTime(), new Screen() {
+            @Override
+            public boolean isTerminal() {
+                return true;
+            }
+
+            @Override
+            public int columns() {
+                return columns;
+            }
+        }, arguments);
+    }
+
+    /** Runs a command with these environment variables. */
+    public static CliRun of(Map<String, String> variables, TimeSource time, String... arguments) {
+        return of(variables, time, Screen.NONE, arguments);
+    }
+
+    private static CliRun of(Map<String, String> variables, TimeSource time, Screen screen, String... arguments) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        int[] ids = {0};
+        ExitCode exitCode;
+        try (PrintStream outStream = new PrintStream(out, false, StandardCharsets.UTF_8);
+                PrintStream errStream = new PrintStream(err, false, StandardCharsets.UTF_8)) {
+            exitCode = new Mure(
+                    new CliEnvironment(InputStream.nullInputStream(), outStream, errStream, new HashMap<>(variables), time,
+                            () -> "request-" + ++ids[0], screen, InterruptHooks.NONE))
+                    .run(arguments);
+        }
+        return new CliRun(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    }
+}

@@ -1,0 +1,101 @@
+package dev.mure.backup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.mure.v1.BackupHeader;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+
+/**
+ * How a backup file is laid out; numbers are big-endian:
+ *
+ * <pre>
+ * 8 bytes  89 4d 55 52 45 42 4b 0a, so that a transfer as text is noticed
+ * 4 bytes  version of the layout
+ * 4 bytes  length of the header, then a BackupHeader
+ * chunks   4 bytes length, of which the highest bit is set for the last one, then that many bytes
+ * 32 bytes SHA-256 of all bytes before
+ * </pre>
+ */
+final class BackupFormat {
+
+    static final int VERSION = 1;
+    /** Content per chunk at most. */
+    static final int CHUNK_BYTES = 1 << 16;
+    static final int LAST = 1 << 31;
+    static final int CHECKSUM_BYTES = 32;
+
+    private static final byte[] MAGIC = {(byte) 0x89, 'M', 'U', 'R', 'E', 'B', 'K', '\n'};
+    private static final int MAX_HEADER_BYTES = 1 << 16;
+
+    private BackupFormat() {}
+
+    /**
+     * What stands before the chunks.
+     *
+     * @param bytes as they are in the file
+     */
+    record Preamble(BackupHeader header, ByteString bytes) {}
+
+    static Preamble preamble(BackupHeader header) {
+        return new Preamble(header, framed(header.toByteArray()));
+    }
+
+    /**
+     * Reads what stands before the chunks.
+     *
+     * @throws UnreadableBackupException if it is no backup, one of a newer version, or cut off
+     */
+    static Preamble readPreamble(DataInputStream in) throws IOException {
+        if (!Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
+            throw new UnreadableBackupException("is not a backup of a Mure cluster");
+        }
+        try {
+            int version = in.readInt();
+            if (version != VERSION) {
+                throw new UnreadableBackupException("is a backup of version " + Integer.toUnsignedString(version)
+                        + ", this build reads version " + VERSION + ": use the build that wrote it");
+            }
+            int length = in.readInt();
+            if (length < 0 || length > MAX_HEADER_BYTES) {
+                throw new UnreadableBackupException("is damaged: its header can't have " + length + " bytes");
+            }
+            byte[] encoded = new byte[length];
+            in.readFully(encoded);
+            return parse(encoded);
+        } catch (EOFException e) {
+            throw new UnreadableBackupException("is damaged: it is cut off in its header");
+        }
+    }
+
+    /** The bytes are those of the file, whatever another build would make of the same header. */
+    private static Preamble parse(byte[] encoded) throws UnreadableBackupException {
+        try {
+            return new Preamble(BackupHeader.parseFrom(encoded), framed(encoded));
+        } catch (InvalidProtocolBufferException e) {
+            throw new UnreadableBackupException("is damaged: its header can't be read");
+        }
+    }
+
+    private static ByteString framed(byte[] encoded) {
+        return ByteString.copyFrom(ByteBuffer.allocate(MAGIC.length + 2 * Integer.BYTES + encoded.length)
+                .put(MAGIC)
+                .putInt(VERSION)
+                .putInt(encoded.length)
+                .put(encoded)
+                .array());
+    }
+
+    static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package dev.mure.compose;
+
+import com.google.protobuf.ByteString;
+import dev.mure.node.TextFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+
+/** The files that compose files are and name. */
+record ComposeFileSystem(Path workingDirectory, ExpansionBudget budget) {
+    private static final int MAX_CONTENT_BYTES = 1 << 20;
+
+    /** For messages: short if it is below the working folder. */
+    String name(Path file) {
+        return (file.startsWith(workingDirectory) && !file.equals(workingDirectory) ? workingDirectory.relativize(file) : file)
+                .toString();
+    }
+
+    /** A fault is that of the place that names the file. */
+    String text(Path file, SourceLocation place) {
+        try (InputStream in = Files.newInputStream(file)) {
+            return text(in, name(file), place);
+        } catch (IOException e) {
+            throw fault(name(file), place, e);
+        }
+    }
+
+    String text(InputStream in, String name, SourceLocation place) {
+        try {
+            String text = TextFile.read(in, ExpansionBudget.MAX_FILE_BYTES);
+            budget.spend(place, 1, text.length());
+            return text;
+        } catch (IOException e) {
+            throw fault(name, place, e);
+        }
+    }
+
+    /** Of a secret or config, byte for byte. */
+    ByteString content(Path file, SourceLocation place) {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_CONTENT_BYTES + 1);
+            if (bytes.length > MAX_CONTENT_BYTES) {
+                throw place.fault(name(file) + " has more than 1 MiB: put it into the image or a volume");
+            }
+            budget.spend(place, 1, bytes.length);
+            return ByteString.copyFrom(bytes);
+        } catch (IOException e) {
+            throw fault(name(file), place, e);
+        }
+    }
+
+    private static ComposeException fault(String name, SourceLocation place, IOException cause) {
+        return place.fault(switch (cause) {
+            case NoSuchFileException _ -> "no such file: " + name;
+            case AccessDeniedException _ -> "cannot read " + name + ": permission denied";
+            default -> "cannot read " + name + ": " + cause.getMessage();
+        });
+    }
+}

@@ -1,0 +1,39 @@
+package dev.mure.compose;
+
+/** Bounds what files grow to: aliases, variables, ranges of ports, {@code extends} and {@code include} all make much of little. */
+final class ExpansionBudget {
+    static final int MAX_FILE_BYTES = 8 << 20;
+    static final int MAX_DEPTH = 50;
+    static final int MAX_VALUES = 200_000;
+    private static final int MAX_CHARACTERS = 32 << 20;
+
+    private long values;
+    private long characters;
+
+    void spend(SourceLocation place, int moreValues, int moreCharacters) {
+        values += moreValues;
+        characters += moreCharacters;
+        if (values > MAX_VALUES || characters > MAX_CHARACTERS) {
+            throw tooMuch(place);
+        }
+    }
+
+    /** For one more use of it. */
+    YamlValue spend(YamlValue value) {
+        spend(value.place(), 1, value.place().key().length() + (value.isText() ? value.text().length() : 0));
+        value.parts().forEach(this::spend);
+        return value;
+    }
+
+    static ComposeException tooMuch(SourceLocation place) {
+        return place.fault("written out, the files have more than " + MAX_VALUES + " values or "
+                + (MAX_CHARACTERS >> 20) + " MiB: split the stack").asFatal();
+    }
+
+    static void checkDepth(SourceLocation place, int depth) {
+        if (depth > MAX_DEPTH) {
+            throw new SourceLocation(place.file(), place.line())
+                    .fault("nested more than " + MAX_DEPTH + " deep: write it flatter").asFatal();
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.mure.compose;
+
+import com.google.protobuf.Duration;
+import com.google.protobuf.Message;
+import dev.mure.v1.ConfigReference;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.Mount;
+import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.ReplicatedJobMode;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.SecretReference;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Share;
+import dev.mure.v1.UpdateConfig;
+import java.util.Comparator;
+import java.util.TreeSet;
+
+/** The least that has to be said for managers to store a spec: none of the defaults that {@code spec.proto} names, and no order that they ignore. */
+final class MinimalSpec {
+    private static final Duration ZERO = Duration.getDefaultInstance();
+
+    private MinimalSpec() {}
+
+    static ServiceSpec of(ServiceSpec spec) {
+        ServiceSpec.Builder sorted = spec.toBuilder();
+        ContainerSpec container = spec.getTask().getContainer();
+        sorted.getTaskBuilder().clearNetworks().addAllNetworks(spec.getTask().getNetworksList().stream()
+                .map(network -> network.toBuilder().clearAliases()
+                        .addAllAliases(new TreeSet<>(network.getAliasesList())).build())
+                .sorted(Comparator.comparing(NetworkAttachment::getTarget)).toList());
+        sorted.getTaskBuilder().getContainerBuilder()
+                .clearMounts().addAllMounts(container.getMountsList().stream()
+                        .map(mount -> (Mount) without(mount, Mount.getDefaultInstance())).toList())
+                .clearSecrets().addAllSecrets(container.getSecretsList().stream()
+                        .map(secret -> secret.toBuilder().clearSecretId().clearTemplateDriver().build())
+                        .sorted(Comparator.comparing(SecretReference::getSecretName)
+                                .thenComparing(secret -> secret.getFile().getName()))
+                        .toList())
+                .clearConfigs().addAllConfigs(container.getConfigsList().stream()
+                        .map(config -> config.toBuilder().clearConfigId().clearTemplateDriver().build())
+                        .sorted(Comparator.comparing(ConfigReference::getConfigName)
+                                .thenComparing(config -> config.getFile().getName()))
+                        .toList());
+        return (ServiceSpec) without(sorted.build(), defaults(spec));
+    }
+
+    /** Some depend on what else the spec says. */
+    private static ServiceSpec defaults(ServiceSpec spec) {
+        ServiceSpec.Builder defaults = ServiceSpec.newBuilder().setUpdate(defaults(spec.getUpdate()))
+                .setRollback(defaults(spec.getRollback()));
+        if (spec.hasReplicatedJob()) {
+            ReplicatedJobMode job = spec.getReplicatedJob();
+            defaults.getReplicatedJobBuilder().setTotalCompletions(1)
+                    .setMaxConcurrent(job.hasTotalCompletions() ? job.getTotalCompletions() : 1);
+        } else {
+            defaults.getReplicatedBuilder().setReplicas(1);
+        }
+        defaults.getEndpointBuilder().setMode(EndpointSpec.Mode.VIP);
+        defaults.getTaskBuilder().getRestartBuilder()
+                .setCondition(spec.hasReplicatedJob() || spec.hasGlobalJob()
+                        ? RestartPolicy.Condition.ON_FAILURE
+                        : RestartPolicy.Condition.ANY)
+                .setDelay(seconds(5)).setWindow(ZERO).setMaxDelay(atLeast(300, spec.getTask().getRestart().getDelay()));
+        ContainerSpec.Builder container =
+                defaults.getTaskBuilder().getContainerBuilder().setStopGracePeriod(seconds(10));
+        if (spec.getTask().getContainer().getHealth().getTestCount() > 1) {
+            container.getHealthBuilder().setInterval(seconds(30)).setTimeout(seconds(30)).setRetries(3)
+                    .setStartPeriod(ZERO)
+                    .setStartInterval(seconds(5));
+        }
+        return defaults.build();
+    }
+
+    private static UpdateConfig defaults(UpdateConfig update) {
+        return UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setCount(1)).setDelay(ZERO)
+                .setFailureAction(UpdateConfig.FailureAction.PAUSE).setMonitor(seconds(5))
+                .setOrder(UpdateConfig.Order.STOP_FIRST)
+                .setMinHealthy(ZERO).setStartDeadline(seconds(300))
+                .setProgressDeadline(atLeast(600, update.getStartDeadline()))
+                .setCanaryWait(ZERO).build();
+    }
+
+    /** A part that is left empty goes too, unless it is a choice. */
+    private static Message without(Message message, Message defaults) {
+        Message.Builder rest = message.toBuilder();
+        message.getAllFields().forEach((field, held) -> {
+            if (held instanceof Message part && FieldValues.hasFields(field)) {
+                Message left = without(part, (Message) defaults.getField(field));
+                rest.setField(field, left);
+                if (left.getAllFields().isEmpty() && field.getRealContainingOneof() == null) {
+                    rest.clearField(field);
+                }
+            } else if (!field.isRepeated() && defaults.hasField(field) && held.equals(defaults.getField(field))) {
+                rest.clearField(field);
+            }
+        });
+        return rest.build();
+    }
+
+    private static Duration atLeast(int seconds, Duration duration) {
+        return duration.getSeconds() >= seconds ? duration : seconds(seconds);
+    }
+
+    private static Duration seconds(int seconds) {
+        return Duration.newBuilder().setSeconds(seconds).build();
+    }
+}

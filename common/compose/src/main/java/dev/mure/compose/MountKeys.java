@@ -1,0 +1,152 @@
+package dev.mure.compose;
+
+import dev.mure.v1.BindOptions;
+import dev.mure.v1.Mount;
+import dev.mure.v1.TmpfsOptions;
+import dev.mure.v1.VolumeOptions;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** A service's {@code volumes}, {@code tmpfs} and {@code shm_size}, and the top-level {@code volumes}. */
+final class MountKeys {
+    static final KeyTable DECLARATION = StackNamespace.declaration(VolumeOptions.getDescriptor())
+            .field("driver", "driver_config.name")
+            .field("driver_opts", "driver_config.options");
+    static final KeyTable KEYS = new KeyTable(Mount.getDescriptor())
+            .fields("type", "source", "target", "read_only")
+            .field("bind", "bind_options", new KeyTable(BindOptions.getDescriptor())
+                    .fields("propagation")
+                    .field("create_host_path", "create_mountpoint")
+                    .key("recursive", CommonSyntaxes.word("enabled", "disabled", "writable", "readonly"))
+                    .idle("label the folder on the nodes", "selinux"))
+            .field("volume", "volume_options", new KeyTable(VolumeOptions.getDescriptor())
+                    .field("nocopy", "no_copy")
+                    .fields("subpath")
+                    .idle("give them where the volume is declared", "labels"))
+            .field("tmpfs", "tmpfs_options", new KeyTable(TmpfsOptions.getDescriptor())
+                    .field("size", "size_bytes", CommonSyntaxes.scalar(size -> size.asBare(Scalars.size(size))))
+                    .fields("mode"))
+            .key("consistency", CommonSyntaxes.TEXT)
+            .extended();
+    static final ValueSyntax FORM = CommonSyntaxes.list(KEYS.after(MountKeys::longForm), mount -> List.of(target(mount)));
+
+    private static final String EXPECTED = "VOLUME:/target, ./folder:/target or /target, perhaps with :ro at the end";
+
+    private MountKeys() {}
+
+    /** Docker leaves the mounts of a service that two files have in this order, and another order is another task. */
+    static YamlValue sorted(YamlValue mounts) {
+        return mounts.as(mounts.items().stream().sorted(Comparator.comparing(MountKeys::target)).toList());
+    }
+
+    private static String target(YamlValue mount) {
+        return mount.orUnder("target").get("target").text();
+    }
+
+    private static YamlValue longForm(YamlValue written, ReadContext source) {
+        YamlValue mount = written.isMapping() ? written : fromShortForm(written, source.warnings());
+        if (!mount.has("type")) {
+            mount = mount.with("type", mount.get("source").text().matches("(?s)[./~].*") ? "bind" : "volume");
+        }
+        return mount.get("type").text().equalsIgnoreCase("bind")
+                ? mount.with("source", CommonSyntaxes.PATH.read(mount.required("source"), source))
+                : mount;
+    }
+
+    private static YamlValue fromShortForm(YamlValue text, WarningCollector warnings) {
+        if (text.text().matches("[A-Za-z]:(\\\\|/[^:]*:/).*")) {
+            throw text.invalid("a path on the nodes, which have no drive letters");
+        }
+        List<String> parts = List.of(text.text().split(":", 4));
+        if (parts.size() > 3 || parts.contains("")) {
+            throw text.invalid(EXPECTED);
+        }
+        if (parts.size() == 1) {
+            return text.orUnder("target");
+        }
+        YamlValue mount = text.as(parts.getFirst()).orUnder("source").with("target", text.as(parts.get(1)));
+        for (String option : parts.size() == 3 ? parts.getLast().split(",") : new String[0]) {
+            mount = switch (option) {
+                case "ro" -> mount.with("read_only", "true");
+                case "rw" -> mount.without("read_only");
+                case "nocopy" -> mount.with("volume", mount.get("volume").with("nocopy", "true"));
+                case "z", "Z" -> mount.with("bind", mount.get("bind").with("selinux", option));
+                case "private", "rprivate", "shared", "rshared", "slave", "rslave" ->
+                        mount.with("bind", mount.get("bind").with("propagation", option));
+                case "cached", "delegated", "consistent" -> mount;
+                case "exec", "noexec", "nosuid", "nodev", "noatime" -> {
+                    warnings.add(text.place(),
+                            "the option " + option + " has no effect" + IsolationWarnings.mountOption(option));
+                    yield mount;
+                }
+                default -> throw text.invalid("ro, rw, nocopy or a propagation such as rslave after the second colon");
+            };
+        }
+        return mount;
+    }
+
+    static List<Mount> of(YamlValue service, StackNamespace namespace) {
+        List<YamlValue> mounts = new ArrayList<>(service.get("volumes").items());
+        Map<String, YamlValue> memory = new LinkedHashMap<>();
+        YamlValue shared = service.get("shm_size");
+        if (shared.isGiven()) {
+            memory.put("/dev/shm", shared.as("/dev/shm:size=" + shared.text()));
+        }
+        service.get("tmpfs").items().forEach(text -> memory.put(text.text().split(":", 2)[0], text));
+        // Files for Docker have both, since it heeds only the mount.
+        mounts.forEach(mount -> memory.remove(target(mount)));
+        memory.values().forEach(text -> mounts.add(tmpfs(text, namespace.warnings())));
+        ErrorCollector errors = new ErrorCollector();
+        List<Mount> read =
+                mounts.stream().flatMap(mount -> errors.attempt(() -> read(mount, namespace)).stream()).toList();
+        errors.throwIfAny();
+        return read;
+    }
+
+    /** {@code /run:size=64m,mode=1777} */
+    private static YamlValue tmpfs(YamlValue text, WarningCollector warnings) {
+        String[] parts = text.text().split(":", 2);
+        YamlValue mount = text.as(parts[0]).orUnder("target").with("type", "tmpfs");
+        for (String option : parts.length == 2 ? parts[1].split(",") : new String[0]) {
+            String[] pair = option.split("=", 2);
+            if (pair.length == 2 && Set.of("size", "mode").contains(pair[0])) {
+                mount = mount.with("tmpfs", mount.get("tmpfs").with(pair[0], text.as(pair[1])));
+            } else if (option.equals("ro")) {
+                mount = mount.with("read_only", "true");
+            } else if (!Set.of("rw", "noexec", "nosuid", "nodev").contains(option)) {
+                warnings.add(text.place(), "of its options only size, mode and ro have an effect");
+            }
+        }
+        return mount;
+    }
+
+    static Mount read(YamlValue value, StackNamespace namespace) {
+        Mount.Builder mount = KEYS.fill(value, Mount.newBuilder(), namespace.warnings());
+        value.required("target");
+        switch (value.get("bind").get("recursive").text()) {
+            case "disabled" -> mount.getBindOptionsBuilder().setNonRecursive(true);
+            case "writable" -> mount.getBindOptionsBuilder().setReadOnlyNonRecursive(true);
+            case "readonly" -> mount.getBindOptionsBuilder().setReadOnlyForceRecursive(true);
+            default -> {
+            }
+        }
+        if (mount.getBindOptions().equals(BindOptions.getDefaultInstance())) {
+            mount.clearBindOptions();
+        }
+        if (mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty()) {
+            if (mount.getSource().contains("/")) {
+                throw value.get("source").invalid("the name of a volume, or a path that begins with ./ or /");
+            }
+            YamlValue volume = namespace.declared("volumes", value.get("source"));
+            mount.setSource(namespace.name(mount.getSource(), volume));
+            if (!StackNamespace.isExternal(volume)) {
+                DECLARATION.fill(namespace.labelled(volume), mount.getVolumeOptionsBuilder(), namespace.warnings());
+            }
+        }
+        return MureExtension.apply(value.get(MureExtension.KEY), mount).build();
+    }
+}

@@ -1,0 +1,117 @@
+package dev.mure.compose;
+
+import dev.mure.spec.SpecProblem;
+import dev.mure.spec.SpecProblem.Kind;
+import dev.mure.spec.SpecProblem.Location;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Finds the key and line in compose files from which a field of a spec was read. */
+final class ProblemLocator {
+    private static final String CONTAINER = "task.container.";
+    /** The keys for fields that {@link KeyTable} does not fill by itself. */
+    private static final Map<String, List<String>> KEYS_OF_FIELDS = Map.ofEntries(
+            Map.entry("depends_on", List.of("depends_on")),
+            Map.entry(CONTAINER + "env", List.of("environment")),
+            Map.entry(CONTAINER + "mounts", List.of("volumes", "tmpfs", "shm_size")),
+            Map.entry(CONTAINER + "secrets", List.of("secrets")),
+            Map.entry(CONTAINER + "configs", List.of("configs")),
+            Map.entry(CONTAINER + "hosts", List.of("extra_hosts")),
+            Map.entry(CONTAINER + "ulimits", List.of("ulimits")),
+            Map.entry("task.ports", List.of("ports")),
+            Map.entry("endpoint.ports", List.of("ports")),
+            Map.entry("task.networks", List.of("networks", "network_mode")),
+            Map.entry("task.placement.preferences", List.of("deploy.placement.preferences")),
+            Map.entry("task.resources.swap_bytes", List.of("memswap_limit")),
+            Map.entry("replicated_job.total_completions", List.of("deploy.replicas", "scale")),
+            Map.entry("network.subnet", List.of("ipam.config")));
+    /** The keys that identify an entry of a list; the first one that the entry has counts. */
+    private static final List<String> IDENTITIES = List.of("published", "target", "source");
+
+    private final YamlValue document;
+    /** By kind and whole name. */
+    private final Map<Kind, Map<String, YamlValue>> objects = new EnumMap<>(Kind.class);
+
+    ProblemLocator(StackNamespace namespace) {
+        document = namespace.document();
+        for (Kind kind : List.of(Kind.SERVICE, Kind.NETWORK, Kind.SECRET, Kind.CONFIG)) {
+            Map<String, YamlValue> named = new HashMap<>();
+            document.get(kind.name().toLowerCase(Locale.ROOT) + 's').entries().forEach((key, value) -> named
+                    .put(kind == Kind.SERVICE ? namespace.serviceName(key) : namespace.name(key, value), value));
+            objects.put(kind, named);
+        }
+    }
+
+    /** Returns the place that is nearest to a location; none for an object that no file declares. */
+    SourceLocation of(Location location) {
+        YamlValue object = location.kind() == Kind.STACK
+                ? document
+                : objects.getOrDefault(location.kind(), Map.of()).getOrDefault(location.name(), YamlValue.NOTHING);
+        if (location.kind() == Kind.STACK) {
+            // The name may come from the command line.
+            return location.field().equals("services") ? object.get("services").place() : SourceLocation.NONE;
+        }
+        List<YamlValue> keys = location.field().isEmpty() ? List.of() : keys(object, location);
+        return keys.stream().flatMap(key -> entry(key, location.entry()).stream()).findFirst()
+                .or(() -> keys.stream().findFirst()).orElse(object).place();
+    }
+
+    /** Returns the text without the flag that the place replaces. A subject that quotes an entry stays. */
+    static String text(SpecProblem problem) {
+        return problem.subject().contains("\"") ? problem.message() : problem.text();
+    }
+
+    /** {@code x-mure} comes first, since it is laid over the other keys. */
+    private static List<YamlValue> keys(YamlValue object, Location location) {
+        String field = location.field();
+        KeyTable table = switch (location.kind()) {
+            case SERVICE, STACK -> ServiceKeys.KEYS;
+            case NETWORK -> NetworkKeys.DECLARATION;
+            case SECRET, CONFIG -> SecretAndConfigKeys.CONFIG;
+        };
+        List<YamlValue> keys = new ArrayList<>();
+        below(object, MureExtension.KEY + '.' + field).ifPresent(keys::add);
+        KEYS_OF_FIELDS.getOrDefault(field, List.of()).forEach(path -> below(object, path).ifPresent(keys::add));
+        keys.addAll(table.sourcesOf(object, List.of(field.split("\\."))));
+        return keys;
+    }
+
+    private static Optional<YamlValue> below(YamlValue mapping, String path) {
+        Optional<YamlValue> value = Optional.of(mapping);
+        for (String key : path.split("\\.", -1)) {
+            value = value.filter(YamlValue::isMapping).map(parent -> parent.get(key)).filter(YamlValue::isGiven);
+        }
+        return value;
+    }
+
+    /** Of duplicates, the last one is the wrong one. */
+    private static Optional<YamlValue> entry(YamlValue list, String wanted) {
+        Stream<YamlValue> matching = list.isMapping()
+                ? list.entries().entrySet().stream()
+                        .filter(entry -> means(entry.getKey(), wanted)
+                                || (!entry.getValue().isText() && identifies(entry.getValue(), wanted)))
+                        .map(Map.Entry::getValue)
+                : list.parts().stream().filter(item -> identifies(item, wanted));
+        return wanted.isEmpty() ? Optional.empty() : matching.reduce((_, later) -> later);
+    }
+
+    private static boolean identifies(YamlValue item, String wanted) {
+        if (item.isText()) {
+            return means(item.text(), wanted);
+        }
+        return IDENTITIES.stream().filter(key -> item.isMapping() && item.has(key)).findFirst()
+                .map(key -> identifies(item.get(key), wanted))
+                .orElseGet(() -> item.parts().stream().anyMatch(part -> identifies(part, wanted)));
+    }
+
+    /** Specs have a prefix where files need none: the stack's name, or {@code CAP_}. */
+    private static boolean means(String written, String inSpec) {
+        return ('_' + inSpec).toLowerCase(Locale.ROOT).endsWith('_' + written.toLowerCase(Locale.ROOT));
+    }
+}

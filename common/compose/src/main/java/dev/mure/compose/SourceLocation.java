@@ -1,0 +1,44 @@
+package dev.mure.compose;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where something is written.
+ *
+ * @param line from 1; 0 for the file as a whole
+ * @param parent of the mapping that has it under {@code key}
+ */
+record SourceLocation(String file, int line, @Nullable SourceLocation parent, String key) {
+    /** Of what was not read from a file. */
+    static final SourceLocation NONE = new SourceLocation("", 0);
+
+    SourceLocation(String file, int line) {
+        this(file, line, null, "");
+    }
+
+    SourceLocation below(String name, int itsLine) {
+        return new SourceLocation(file, itsLine, this, name);
+    }
+
+    SourceLocation at(int otherLine) {
+        return new SourceLocation(file, otherLine, parent, key);
+    }
+
+    String fileAndLine() {
+        return line == 0 ? file : file + ':' + line;
+    }
+
+    /** {@code compose.yml:7: services.web.ports: TEXT} */
+    String says(String text) {
+        return (file.isEmpty() ? "" : fileAndLine() + ": ") + (parent == null ? "" : path() + ": ") + text;
+    }
+
+    ComposeException fault(String text) {
+        return new ComposeException(List.of(new ComposeException.Entry(this, text)), false);
+    }
+
+    private String path() {
+        return (parent == null || parent.parent == null ? "" : parent.path() + '.') + InputQuoting.shortened(key);
+    }
+}

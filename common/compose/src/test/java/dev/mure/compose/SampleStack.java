@@ -1,0 +1,87 @@
+package dev.mure.compose;
+
+import com.google.protobuf.TextFormat;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackSpec;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * A file under {@code stacks}: in {@code docker} those that mean the same to Docker, in {@code compose} the others. Its first lines say how it is read
+ * ({@code then}, {@code profile}) and what comes of it ({@code has}, {@code lacks}, {@code warns}).
+ */
+record SampleStack(Path root, String directoryName, String name) {
+    static final Path ROOT = Path.of("src/test/resources/stacks").toAbsolutePath();
+    static final String STACK = "shop";
+    static final Map<String, String> SHELL = Map.of("TAG", "1.2", "BLANK", "", "HOME", "/home/ada");
+
+    static List<SampleStack> all() throws IOException {
+        return Stream.concat(in("docker").stream(), in("compose").stream()).toList();
+    }
+
+    static List<SampleStack> in(String directory) throws IOException {
+        try (Stream<Path> files = Files.list(ROOT.resolve(directory))) {
+            return files.map(file -> file.getFileName().toString()).filter(name -> name.endsWith(".yml")).sorted()
+                    .map(name -> new SampleStack(ROOT, directory, name)).toList();
+        }
+    }
+
+    /** A text that is piped in. */
+    static ComposeProject piped(String yaml, Path directory, Map<String, String> shell) {
+        return ComposeProject.load(
+                new ComposeProject.Input(List.of("-"), new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)),
+                        shell, directory, List.of(), List.of(), true));
+    }
+
+    /** The specs by name, such that those are equal which managers store alike. */
+    static List<ServiceSpec> specs(StackSpec stack) {
+        return stack.getServicesList().stream().map(service -> MinimalSpec.of(service.getSpec()))
+                .sorted(Comparator.comparing(ServiceSpec::getName)).toList();
+    }
+
+    Path directory() {
+        return root.resolve(directoryName);
+    }
+
+    String text() throws IOException {
+        return Files.readString(ROOT.resolve(directoryName).resolve(name));
+    }
+
+    List<String> notes(String word) throws IOException {
+        String start = "# " + word + ": ";
+        return text().lines().filter(line -> line.startsWith(start)).map(line -> line.substring(start.length()))
+                .toList();
+    }
+
+    List<String> files() throws IOException {
+        return Stream.concat(Stream.of(name), notes("then").stream()).toList();
+    }
+
+    ComposeProject load(boolean interpolate) throws IOException {
+        return ComposeProject.load(new ComposeProject.Input(files(), InputStream.nullInputStream(), SHELL, directory(),
+                List.of(), notes("profile"), interpolate));
+    }
+
+    StackSpec stack() throws IOException {
+        return load(true).stack(STACK);
+    }
+
+    /** In one line, without the quotes around texts. */
+    String meaning() throws IOException {
+        return TextFormat.printer().escapingNonAscii(false).emittingSingleLine(true).printToString(stack())
+                .replaceAll("(?<!\\\\)\"", "").replace("\t", "\\t").replace(root.toString(), "STACKS");
+    }
+
+    @Override
+    public String toString() {
+        return directoryName + '/' + name;
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mure.docker.swarm;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import dev.mure.docker.JsonObjectReader;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.v1.CreateFileRequest;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+
+/** Reads the bodies of an engine's answers. */
+public final class SwarmResponses {
+
+    /** Makes a value of an object. */
+    public interface Reader<T> {
+        T read(JsonObjectReader json) throws InvalidFieldException;
+    }
+
+    private SwarmResponses() {}
+
+    public static <T> T one(String body, Reader<T> reader) throws InvalidFieldException {
+        return reader.read(named("answer", body).object("answer"));
+    }
+
+    public static <T> List<T> list(String body, Reader<T> reader) throws InvalidFieldException {
+        List<T> values = new ArrayList<>();
+        for (JsonObjectReader element : named("answer", body).objects("answer")) {
+            values.add(reader.read(element));
+        }
+        return values;
+    }
+
+    /** An object with that one field, so that what is wrong with the text is told by that name. */
+    static JsonObjectReader named(String name, String text) throws InvalidFieldException {
+        try {
+            JsonObject json = new JsonObject();
+            json.add(name, JsonParser.parseString(text));
+            return new JsonObjectReader(json);
+        } catch (JsonParseException e) {
+            throw new InvalidFieldException(name, "JSON");
+        }
+    }
+
+    /** A config, or a secret without its content. */
+    public static CreateFileRequest file(JsonObjectReader json) throws InvalidFieldException {
+        JsonObjectReader spec = json.object("Spec");
+        try {
+            return CreateFileRequest.newBuilder()
+                    .setName(spec.text("Name"))
+                    .addAllLabels(spec.labels("Labels"))
+                    .setData(ByteString.copyFrom(Base64.getDecoder().decode(spec.text("Data"))))
+                    .setTemplateDriver(spec.object("Templating").text("Name"))
+                    .build();
+        } catch (IllegalArgumentException e) {
+            throw new InvalidFieldException("Data", "Base64");
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.mure.fuzz;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+
+/** Good inputs, spoilt: parts left out, doubled, exchanged, repeated very often, put in from elsewhere. */
+final class InputMutator {
+
+    private static final int MOST_CHANGES = 4;
+    private static final int LONGEST = 20_000;
+    private static final List<String> ODD = List.of("", " ", "\0", "\n", "\r\n", "\t", "-", "--", "=", ",", ":", "::",
+            "/",
+            "//", "..", "\\", "\"", "'", "{", "}", "{{", "}}", "[", "]", "[]", "{}", "null", "true", "NaN", "Infinity",
+            "0", "-0", "-1", "1e9", "1e999999999", "1E-999999999", "2147483648", "-2147483649", "9223372036854775808",
+            "18446744073709551616", "99999999999999999999999999999999999999", "0x10", "١٢٣", "µ", "ß", "İ", "é", "🂡",
+            "\uD800", "\uDC00", "\uFEFF", "\u202E", "%s", "%n", "${x}", "$(x)", "`x`", "{\"a\":", "[[[[[[[[[[",
+            "\u0085");
+    private static final int[] ODD_NUMBERS =
+            {0, 1, -1, 127, 128, 255, 256, 65_535, 65_536, Integer.MAX_VALUE, Integer.MIN_VALUE, 1 << 24, -2};
+
+    private final Random random;
+
+    InputMutator(Random random) {
+        this.random = random;
+    }
+
+    String text(List<String> good) {
+        StringBuilder text = new StringBuilder(any(good));
+        for (int changes = 1 + random.nextInt(MOST_CHANGES); changes > 0; changes--) {
+            int from = random.nextInt(text.length() + 1);
+            int to = from + random.nextInt(text.length() - from + 1);
+            switch (random.nextInt(8)) {
+                case 0 -> text.delete(from, to);
+                case 1 -> text.insert(from, any(ODD));
+                case 2 -> text.replace(from, to, any(ODD));
+                case 3 -> text.insert(to, text.substring(from, to));
+                case 4 -> repeat(text, from, to);
+                case 5 -> text.insert(from, part(any(good)));
+                case 6 -> text.insert(from, Character.toString(random.nextInt(Character.MAX_CODE_POINT)));
+                default -> {
+                    if (from < text.length()) {
+                        text.setCharAt(from, (char) random.nextInt(128));
+                    }
+                }
+            }
+        }
+        return text.toString();
+    }
+
+    private void repeat(StringBuilder text, int from, int to) {
+        String part = to > from ? text.substring(from, to) : any(ODD);
+        if (!part.isEmpty() && text.length() < LONGEST) {
+            text.insert(from, part.repeat(1 + random.nextInt(Math.max(1, LONGEST / part.length()))));
+        }
+    }
+
+    private String part(String text) {
+        int from = random.nextInt(text.length() + 1);
+        return text.substring(from, from + random.nextInt(text.length() - from + 1));
+    }
+
+    byte[] bytes(List<byte[]> good) {
+        byte[] bytes = any(good).clone();
+        for (int changes = 1 + random.nextInt(MOST_CHANGES); changes > 0; changes--) {
+            int from = random.nextInt(bytes.length + 1);
+            int to = from + random.nextInt(bytes.length - from + 1);
+            switch (random.nextInt(7)) {
+                case 0 -> bytes = Arrays.copyOf(bytes, from);
+                case 1 -> bytes = joined(Arrays.copyOf(bytes, from), Arrays.copyOfRange(bytes, to, bytes.length));
+                case 2 -> bytes = joined(Arrays.copyOf(bytes, to), Arrays.copyOfRange(bytes, from, bytes.length));
+                case 3 -> bytes = joined(Arrays.copyOf(bytes, from), any(good));
+                case 4 -> {
+                    byte[] noise = new byte[random.nextInt(16)];
+                    random.nextBytes(noise);
+                    bytes = joined(joined(Arrays.copyOf(bytes, from), noise),
+                            Arrays.copyOfRange(bytes, from, bytes.length));
+                }
+                case 5 -> number(bytes, from);
+                default -> {
+                    if (from < bytes.length) {
+                        bytes[from] ^= (byte) (1 << random.nextInt(8));
+                    }
+                }
+            }
+            if (bytes.length > LONGEST) {
+                bytes = Arrays.copyOf(bytes, LONGEST);
+            }
+        }
+        return bytes;
+    }
+
+    /** Where a length may be. */
+    private void number(byte[] bytes, int at) {
+        int number = ODD_NUMBERS[random.nextInt(ODD_NUMBERS.length)];
+        for (int i = 0; i < Integer.BYTES && at + i < bytes.length; i++) {
+            bytes[at + i] = (byte) (number >>> (8 * (Integer.BYTES - 1 - i)));
+        }
+    }
+
+    private static byte[] joined(byte[] one, byte[] other) {
+        byte[] both = Arrays.copyOf(one, one.length + other.length);
+        System.arraycopy(other, 0, both, one.length, other.length);
+        return both;
+    }
+
+    private <T> T any(List<T> list) {
+        return list.get(random.nextInt(list.size()));
+    }
+}

@@ -1,0 +1,74 @@
+package dev.mure.node;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+
+/** Tells systemd how far a service of it is, as sd_notify(3) does. The JDK has no datagrams for Unix sockets, so the C library sends them. */
+public final class SystemdNotify {
+
+    private static final short AF_UNIX = 1;
+    private static final int DATAGRAM_CLOSED_ON_EXEC = 2 | 0x80000;
+    private static final int NO_SIGNAL = 0x4000;
+    private static final int FAMILY_BYTES = 2;
+
+    private SystemdNotify() {}
+
+    /**
+     * The service does its work. Nothing happens where systemd did not start it.
+     *
+     * @throws IOException if systemd did not hear it
+     */
+    public static void ready() throws IOException {
+        String socket = System.getenv("NOTIFY_SOCKET");
+        if (socket != null) {
+            send(socket, "READY=1");
+        }
+    }
+
+    /** @param socket its path, or `@` and a name */
+    static void send(String socket, String text) throws IOException {
+        try {
+            call(socket, text);
+        } catch (Throwable e) { // What a call of C is declared to throw.
+            throw new IOException("systemd can't be told that this service is ready", e);
+        }
+    }
+
+    private static void call(String socket, String text) throws Throwable {
+        byte[] path = socket.getBytes(StandardCharsets.UTF_8);
+        if (socket.startsWith("@")) {
+            path[0] = 0;
+        }
+        try (Arena memory = Arena.ofConfined()) {
+            MemorySegment address = memory.allocate(FAMILY_BYTES + path.length + 1L);
+            address.set(ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.nativeOrder()), 0, AF_UNIX);
+            MemorySegment.copy(path, 0, address, ValueLayout.JAVA_BYTE, FAMILY_BYTES, path.length);
+            MemorySegment message = memory.allocateFrom(text);
+            int descriptor = (int) function("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
+                    ValueLayout.JAVA_INT).invokeExact((int) AF_UNIX, DATAGRAM_CLOSED_ON_EXEC, 0);
+            long sent = (long) function("sendto", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS,
+                    ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT)
+                    .invokeExact(descriptor, message, message.byteSize() - 1, NO_SIGNAL, address,
+                            FAMILY_BYTES + path.length);
+            int _ = (int) function("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(descriptor);
+            if (sent < 0) {
+                throw new IllegalStateException("nobody listens on " + socket);
+            }
+        }
+    }
+
+    @SuppressWarnings("restricted") // The daemons are started with the right to do so.
+    static MethodHandle function(String name, MemoryLayout result, MemoryLayout... arguments) {
+        Linker linker = Linker.nativeLinker();
+        return linker.downcallHandle(linker.defaultLookup().findOrThrow(name),
+                FunctionDescriptor.of(result, arguments));
+    }
+}

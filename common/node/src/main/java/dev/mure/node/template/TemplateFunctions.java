@@ -1,0 +1,176 @@
+package dev.mure.node.template;
+
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The functions of templates: those of Go and those that Docker adds. */
+final class TemplateFunctions {
+    private static final List<String> NAMES = List.of("and", "eq", "ge", "gt", "index", "join", "json", "le", "len",
+            "lower", "lt", "ne", "not", "or", "pad", "print", "printf", "println", "split", "title", "truncate",
+            "upper");
+
+    private TemplateFunctions() {}
+
+    /**
+     * Refuses a name that no function has.
+     *
+     * @param more those that only this template knows
+     */
+    static void requireKnown(String name, Set<String> more) {
+        if (!NAMES.contains(name) && !more.contains(name)) {
+            throw new IllegalArgumentException("unknown function '" + name + "' (there are: "
+                    + Stream.concat(NAMES.stream(), more.stream()).distinct().sorted().collect(Collectors.joining(", "))
+                    + ")");
+        }
+    }
+
+    /** The result of a function. */
+    static @Nullable Object apply(String function, List<@Nullable Object> arguments) {
+        return switch (function) {
+            // Where one of them decides, the others are not looked at.
+            case "and", "or" -> argument(function, arguments, arguments.size() - 1);
+            case "not" -> !TemplateValues.isTrue(argument(function, arguments, 0));
+            case "eq" -> isAnyEqual(function, arguments);
+            case "ne" -> !isAnyEqual(function, arguments);
+            case "lt" -> compare(function, arguments) < 0;
+            case "le" -> compare(function, arguments) <= 0;
+            case "gt" -> compare(function, arguments) > 0;
+            case "ge" -> compare(function, arguments) >= 0;
+            case "index" -> index(arguments);
+            case "len" -> length(argument(function, arguments, 0));
+            case "json" -> JsonTreeWriter.compact(argument(function, arguments, 0));
+            case "lower" -> text(function, arguments, 0).toLowerCase(Locale.ROOT);
+            case "upper" -> text(function, arguments, 0).toUpperCase(Locale.ROOT);
+            case "title" -> capital(text(function, arguments, 0));
+            case "print" -> print(arguments, "");
+            case "println" -> print(arguments, " ") + "\n";
+            case "printf" -> Printf.print(text(function, arguments, 0), arguments.subList(1, arguments.size()));
+            case "split" -> split(text(function, arguments, 0), text(function, arguments, 1));
+            case "join" -> join(argument(function, arguments, 0), text(function, arguments, 1));
+            case "truncate" -> {
+                String text = text(function, arguments, 0);
+                yield text.substring(0, Math.min(text.length(), number(function, arguments, 1)));
+            }
+            case "pad" -> {
+                String text = text(function, arguments, 0);
+                yield text.isEmpty()
+                        ? text
+                        : " ".repeat(number(function, arguments, 1)) + text
+                                + " ".repeat(number(function, arguments, 2));
+            }
+            default -> throw new IllegalArgumentException("unknown function '" + function + "'");
+        };
+    }
+
+    private static @Nullable Object argument(String function, List<@Nullable Object> arguments, int position) {
+        if (position < 0 || position >= arguments.size()) {
+            throw new IllegalArgumentException("'" + function + "' needs more arguments");
+        }
+        return arguments.get(position);
+    }
+
+    private static String text(String function, List<@Nullable Object> arguments, int position) {
+        return TemplateValues.show(argument(function, arguments, position));
+    }
+
+    private static int number(String function, List<@Nullable Object> arguments, int position) {
+        if (argument(function, arguments, position) instanceof Long number && number >= 0 && number <= 1000) {
+            return number.intValue();
+        }
+        throw new IllegalArgumentException("'" + function + "' needs a number from 0 to 1000");
+    }
+
+    /** Whether the first is equal to one of the others. What is not there is equal to nothing. */
+    private static boolean isAnyEqual(String function, List<@Nullable Object> arguments) {
+        Object first = argument(function, arguments, 0);
+        argument(function, arguments, 1);
+        for (Object other : arguments.subList(1, arguments.size())) {
+            if (first != null && other != null && (first instanceof Boolean truth
+                    ? truth.equals(other)
+                    : compare(function, first, other) == 0)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static int compare(String function, List<@Nullable Object> arguments) {
+        return compare(function, argument(function, arguments, 0), argument(function, arguments, 1));
+    }
+
+    private static int compare(String function, @Nullable Object left, @Nullable Object right) {
+        if (left instanceof String leftText && right instanceof String rightText) {
+            return leftText.compareTo(rightText);
+        }
+        BigDecimal leftNumber = TemplateValues.number(left);
+        BigDecimal rightNumber = TemplateValues.number(right);
+        if (leftNumber == null || rightNumber == null) {
+            throw new IllegalArgumentException(
+                    "'" + function + "' can't compare " + TemplateValues.show(left) + " with " + TemplateValues.show(right));
+        }
+        return leftNumber.compareTo(rightNumber);
+    }
+
+    private static @Nullable Object index(List<@Nullable Object> arguments) {
+        Object found = argument("index", arguments, 0);
+        for (Object key : arguments.subList(1, arguments.size())) {
+            found = switch (found) {
+                case Map<?, ?> map -> map.containsKey(key) ? map.get(key) : "";
+                case List<?> list when key instanceof Long at -> {
+                    if (at < 0 || at >= list.size()) {
+                        throw new IllegalArgumentException("'index' " + at + " is not in a list of " + list.size());
+                    }
+                    yield list.get(at.intValue());
+                }
+                case null, default -> throw new IllegalArgumentException(
+                        "'index' finds no " + TemplateValues.show(key) + " in " + TemplateValues.show(found));
+            };
+        }
+        return found;
+    }
+
+    private static Long length(@Nullable Object value) {
+        return switch (value) {
+            case null -> 0L;
+            case String text -> (long) text.getBytes(StandardCharsets.UTF_8).length;
+            case List<?> list -> (long) list.size();
+            case Map<?, ?> map -> (long) map.size();
+            default -> throw new IllegalArgumentException("'len' of " + TemplateValues.show(value));
+        };
+    }
+
+    private static String print(List<@Nullable Object> arguments, String separator) {
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < arguments.size(); i++) {
+            text.append(i == 0 ? "" : separator).append(TemplateValues.show(arguments.get(i)));
+        }
+        return text.toString();
+    }
+
+    private static String capital(String text) {
+        return text.isEmpty() ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
+    }
+
+    private static List<String> split(String text, String separator) {
+        List<String> parts = new ArrayList<>();
+        int from = 0;
+        for (int at = separator.isEmpty() ? -1 : text.indexOf(separator); at >= 0; at = text.indexOf(separator, from)) {
+            parts.add(text.substring(from, at));
+            from = at + separator.length();
+        }
+        parts.add(text.substring(from));
+        return parts;
+    }
+
+    private static String join(@Nullable Object list, String separator) {
+        return list instanceof List<?> elements ? print(new ArrayList<>(elements), separator) : "";
+    }
+}

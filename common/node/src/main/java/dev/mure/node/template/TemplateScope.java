@@ -1,0 +1,70 @@
+package dev.mure.node.template;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** What a part of a template sees while it is filled in: the dot, and the variables of this block and those around it. */
+final class TemplateScope {
+    private final @Nullable TemplateScope around;
+    private final @Nullable Object dot;
+    private final Map<String, Function<List<String>, String>> functions;
+    private final Map<String, @Nullable Object> variables = new HashMap<>();
+
+    private TemplateScope(@Nullable TemplateScope around, @Nullable Object dot,
+            Map<String, Function<List<String>, String>> functions) {
+        this.around = around;
+        this.dot = dot;
+        this.functions = functions;
+    }
+
+    /**
+     * That of the whole template; {@code $} is the data.
+     *
+     * @param functions that win over those of the same name that all templates know
+     */
+    static TemplateScope of(Object data, Map<String, Function<List<String>, String>> functions) {
+        TemplateScope scope = new TemplateScope(null, data, functions);
+        scope.declare("$", data);
+        return scope;
+    }
+
+    /** That of a block. */
+    TemplateScope inner(@Nullable Object innerDot) {
+        return new TemplateScope(this, innerDot, functions);
+    }
+
+    @Nullable Object dot() {
+        return dot;
+    }
+
+    @Nullable Object call(String function, List<@Nullable Object> arguments) {
+        Function<List<String>, String> own = functions.get(function);
+        return own == null
+                ? TemplateFunctions.apply(function, arguments)
+                : own.apply(arguments.stream().map(TemplateValues::show).toList());
+    }
+
+    void declare(String variable, @Nullable Object value) {
+        variables.put(variable, value);
+    }
+
+    void assign(String variable, @Nullable Object value) {
+        owner(variable).variables.put(variable, value);
+    }
+
+    @Nullable Object variable(String variable) {
+        return owner(variable).variables.get(variable);
+    }
+
+    private TemplateScope owner(String variable) {
+        for (TemplateScope scope = this; scope != null; scope = scope.around) {
+            if (scope.variables.containsKey(variable)) {
+                return scope;
+            }
+        }
+        throw new IllegalArgumentException("no variable " + variable);
+    }
+}

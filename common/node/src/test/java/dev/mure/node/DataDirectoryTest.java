@@ -1,0 +1,146 @@
+package dev.mure.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.io.TempDir;
+
+class DataDirectoryTest {
+
+    private static final Path HOME = Path.of("/home/ann");
+
+    @TempDir
+    Path temp;
+
+    @Test
+    void theNodeIdIsMadeOnceAndKept() throws IOException {
+        DataDirectory directory = DataDirectory.open(temp.resolve("data"));
+        String id = directory.nodeId(new SecureRandom());
+
+        assertThat(RandomId.isId(id)).isTrue();
+        assertThat(DataDirectory.open(temp.resolve("data")).nodeId(new SecureRandom())).isEqualTo(id);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.path()))).isEqualTo("rwx------");
+    }
+
+    @Test
+    void manyThatComeFirstAgreeOnOneId() throws Exception {
+        Set<String> ids = new ConcurrentSkipListSet<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            List<Callable<Boolean>> starts = IntStream.range(0, 32)
+                    .<Callable<Boolean>>mapToObj(i -> () -> ids.add(DataDirectory.open(temp).nodeId(new SecureRandom())))
+                    .toList();
+            for (Future<Boolean> start : threads.invokeAll(starts)) {
+                start.get();
+            }
+        }
+        assertThat(ids).hasSize(1);
+        try (var files = Files.list(temp)) {
+            assertThat(files).containsExactly(temp.resolve("node"));
+        }
+    }
+
+    @Test
+    void aDamagedNodeFileIsRefusedWithOneLine() throws IOException {
+        Files.writeString(temp.resolve("node"), "id=short\n");
+
+        assertThatThrownBy(() -> DataDirectory.open(temp).nodeId(new SecureRandom()))
+                .hasMessage(temp.resolve("node")
+                        + " holds no node id (expected id= and 25 characters): restore it, or use another"
+                        + " data folder");
+    }
+
+    @Test
+    void aPartCanBeClaimedOnce() throws IOException {
+        DataDirectory directory = DataDirectory.open(temp);
+        try (FileLock held = directory.lock("agent").orElseThrow()) {
+            assertThat(directory.lock("agent")).isEmpty();
+            assertThat(directory.lock("manager")).isPresent();
+            assertThat(held.isValid()).isTrue();
+        }
+        assertThat(directory.lock("agent")).isPresent();
+    }
+
+    @Test
+    void theDefaultPathFollowsTheUser() {
+        assertThat(DataDirectory.defaultPath(Map.of(), "root", HOME)).hasToString("/var/lib/mure");
+        assertThat(DataDirectory.defaultPath(Map.of(), "ann", HOME)).hasToString("/home/ann/.local/share/mure");
+        assertThat(DataDirectory.defaultPath(Map.of("XDG_DATA_HOME", "/x"), "ann", HOME)).hasToString("/x/mure");
+        assertThat(DataDirectory.defaultPath(Map.of("MURE_DATA_DIR", "/d"), "root", HOME)).hasToString("/d");
+    }
+
+    @Test
+    void replacingAFileLeavesNothingBeside() throws IOException {
+        Path file = temp.resolve("managers");
+        DurableFile.replace(file, "a");
+        DurableFile.replace(file, "b");
+
+        assertThat(file).hasContent("b");
+        try (var files = Files.list(temp)) {
+            assertThat(files).containsExactly(file);
+        }
+    }
+
+    /** An agent runs as root, and the manager of its node does not. */
+    @Test
+    @EnabledIf("isRoot")
+    void whatRootWritesBelongsToTheOwnerOfTheDirectory() throws IOException {
+        DataDirectory directory = DataDirectory.open(temp.resolve("data"));
+        UserPrincipal other = temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+        Files.setOwner(directory.path(), other);
+
+        String id = directory.nodeId(new SecureRandom());
+        Path certificates = directory.privateDirectory("certificates");
+        DurableFile.replace(certificates.resolve("node.pem"), id);
+        try (FileLock _ = directory.lock("manager").orElseThrow()) {
+            for (String name : List.of("node", "certificates", "certificates/node.pem", "manager.lock")) {
+                assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(other);
+            }
+        }
+    }
+
+    @Test
+    @EnabledIf("isRoot")
+    void whatLibrariesWroteAsRootIsLeftToTheOwnerButForTheAgentsPart() throws IOException {
+        DataDirectory directory = DataDirectory.open(temp.resolve("data"));
+        UserPrincipal other = temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+        UserPrincipal root = Files.getOwner(directory.path());
+        Files.createDirectories(directory.resolve("raft/current"));
+        Files.writeString(directory.resolve("raft/current/log"), "entry");
+        Path elsewhere = Files.writeString(temp.resolve("elsewhere"), "root's");
+        Files.createSymbolicLink(directory.resolve("raft/link"), elsewhere);
+        Files.createDirectories(directory.resolve("agent/tasks"));
+
+        directory.leaveToOwner();
+        assertThat(Files.getOwner(directory.resolve("raft"))).as("of root's own folder").isEqualTo(root);
+
+        Files.setOwner(directory.path(), other);
+        directory.leaveToOwner();
+        for (String name : List.of("raft", "raft/current", "raft/current/log")) {
+            assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(other);
+        }
+        assertThat(Files.getOwner(elsewhere)).as("what a link names").isEqualTo(root);
+        assertThat(Files.getOwner(directory.resolve("agent/tasks"))).isEqualTo(root);
+    }
+
+    static boolean isRoot() {
+        return System.getProperty("user.name").equals("root");
+    }
+}

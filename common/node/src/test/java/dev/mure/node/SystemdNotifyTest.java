@@ -1,0 +1,53 @@
+package dev.mure.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SystemdNotifyTest {
+
+    private static final int DATAGRAM = 2;
+
+    @TempDir
+    Path temp;
+
+    @Test
+    void arrivesAsADatagram() throws Throwable {
+        String path = temp.resolve("notify").toString();
+        try (Arena memory = Arena.ofConfined()) {
+            MemorySegment address = memory.allocate(3L + path.length());
+            address.set(ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.nativeOrder()), 0, (short) 1);
+            MemorySegment.copy(path.getBytes(UTF_8), 0, address, ValueLayout.JAVA_BYTE, 2, path.length());
+            int listener = (int) SystemdNotify.function("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
+                    ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(1, DATAGRAM, 0);
+            int bound = (int) SystemdNotify.function("bind", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
+                    ValueLayout.ADDRESS, ValueLayout.JAVA_INT).invokeExact(listener, address, (int) address.byteSize());
+            assertThat(bound).isZero();
+
+            SystemdNotify.send(path, "READY=1");
+
+            MemorySegment text = memory.allocate(64);
+            long length = (long) SystemdNotify.function("recv", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT,
+                    ValueLayout.ADDRESS, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT)
+                    .invokeExact(listener, text, 64L, 0);
+            assertThat(text.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE)).asString(UTF_8).isEqualTo("READY=1");
+            int _ = (int) SystemdNotify.function("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT)
+                    .invokeExact(listener);
+        }
+    }
+
+    @Test
+    void saysWhenNobodyListens() {
+        assertThatThrownBy(() -> SystemdNotify.send(temp.resolve("nobody").toString(), "READY=1"))
+                .isInstanceOf(IOException.class).hasMessageContaining("can't be told");
+    }
+}

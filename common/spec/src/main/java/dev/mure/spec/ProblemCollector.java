@@ -1,0 +1,156 @@
+package dev.mure.spec;
+
+import static dev.mure.spec.SpecValidation.MAX_REPLICAS;
+import static dev.mure.spec.SpecValidation.quoted;
+
+import com.google.protobuf.Duration;
+import com.google.protobuf.util.Durations;
+import dev.mure.spec.SpecProblem.Kind;
+import dev.mure.spec.SpecProblem.Location;
+import dev.mure.spec.SpecProblem.Severity;
+import dev.mure.spec.SpecProblem.Syntax;
+import dev.mure.v1.Label;
+import dev.mure.v1.Share;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** Collects the problems of a spec. Each instance points at one place; derived instances share its list. */
+final class ProblemCollector {
+
+    /** Longer waits are mistakes, and sums of shorter ones can't overflow a clock in milliseconds. */
+    private static final Duration MAX_DURATION = Durations.fromDays(3650);
+
+    private final List<SpecProblem> problems;
+    private final Syntax syntax;
+    private final Location location;
+    private final String subject;
+
+    private ProblemCollector(List<SpecProblem> problems, Syntax syntax, Location location, String subject) {
+        this.problems = problems;
+        this.syntax = syntax;
+        this.location = location;
+        this.subject = subject;
+    }
+
+    /** Runs checks and returns their problems in the order found. */
+    static List<SpecProblem> collect(Syntax syntax, Consumer<ProblemCollector> checks) {
+        List<SpecProblem> problems = new ArrayList<>();
+        checks.accept(new ProblemCollector(problems, syntax, new Location(Kind.STACK, "", "", ""), ""));
+        return List.copyOf(problems);
+    }
+
+    /** Runs checks and throws their first error. */
+    static void enforce(Consumer<ProblemCollector> checks) throws InvalidSpecException {
+        for (SpecProblem problem : collect(Syntax.FLAGS, checks)) {
+            if (problem.isError()) {
+                throw new InvalidSpecException(problem.message());
+            }
+        }
+    }
+
+    /** Points at a whole object. */
+    ProblemCollector object(Kind kind, String name) {
+        return new ProblemCollector(problems, syntax, new Location(kind, name, "", ""), "");
+    }
+
+    /** Points at a field below this place, which the command line calls {@code flag}. */
+    ProblemCollector field(String field, String flag) {
+        String path = location.field().isEmpty() ? field : location.field() + '.' + field;
+        return new ProblemCollector(problems, syntax, new Location(location.kind(), location.name(), path, location.entry()),
+                flag);
+    }
+
+    /** Points at a field below this place that has no flag of its own. */
+    ProblemCollector field(String field) {
+        return field(field, "");
+    }
+
+    /** Points at an element of this list. */
+    ProblemCollector entry(Object entry) {
+        return new ProblemCollector(problems, syntax,
+                new Location(location.kind(), location.name(), location.field(), entry.toString()), subject);
+    }
+
+    /** Points at the same place under another name. */
+    ProblemCollector named(String otherSubject) {
+        return new ProblemCollector(problems, syntax, location, otherSubject);
+    }
+
+    /** Chooses between the two spellings of a setting. */
+    String term(String inFlags, String inCompose) {
+        return syntax == Syntax.FLAGS ? inFlags : inCompose;
+    }
+
+    /** Records an error unless the condition holds, and returns the condition. */
+    boolean require(boolean holds, String text) {
+        if (!holds) {
+            fail(text);
+        }
+        return holds;
+    }
+
+    void fail(String text) {
+        problems.add(new SpecProblem(Severity.ERROR, location, subject, text));
+    }
+
+    void warnIf(boolean applies, String text) {
+        if (applies) {
+            problems.add(new SpecProblem(Severity.WARNING, location, subject, text));
+        }
+    }
+
+    boolean atMost(int count, int limit) {
+        return require(count <= limit, count + " are too many: at most " + limit);
+    }
+
+    boolean duration(Duration duration) {
+        return require(Durations.isValid(duration), "not a valid duration")
+                && require(!Durations.isNegative(duration), Durations.toString(duration) + " cannot be negative")
+                && require(Durations.compare(duration, MAX_DURATION) <= 0,
+                        Durations.toString(duration) + " is too long: at most 3650 days");
+    }
+
+    void labels(List<Label> labels) {
+        atMost(labels.size(), SpecLimits.LABELS);
+        Set<String> keys = new HashSet<>();
+        for (Label label : labels) {
+            String key = label.getKey();
+            ProblemCollector check = entry(key);
+            check.require(key.length() <= SpecLimits.LABEL_KEY,
+                    quoted(key) + " is too long: a key has at most " + SpecLimits.LABEL_KEY + " characters");
+            check.require(label.getValue().length() <= SpecLimits.LABEL_VALUE, "the value of " + quoted(key)
+                    + " is too long: at most " + SpecLimits.LABEL_VALUE + " characters");
+            check.require(!key.isEmpty(), "a label needs a key");
+            check.require(keys.add(key), quoted(key) + " is given twice");
+            check.texts(List.of(key, label.getValue()));
+        }
+    }
+
+    /**
+     * Checks a number of slots that is given.
+     *
+     * @param least the smallest count allowed; a percentage is at least 1 in any case
+     */
+    boolean share(Share share, int least) {
+        int count = share.getCount();
+        return switch (share.getKindCase()) {
+            case COUNT -> require(Integer.compareUnsigned(count, MAX_REPLICAS) <= 0, Integer.toUnsignedString(count)
+                    + " is too many: at most " + MAX_REPLICAS + (least == 0 ? ", 0 for all at once" : ""))
+                    && require(count >= least, count + " is too few: at least " + least);
+            case PERCENT -> require(share.getPercent() >= 1 && share.getPercent() <= 100,
+                    Integer.toUnsignedString(share.getPercent())
+                            + "% is not possible: use 1% to 100%, or a number of slots");
+            case KIND_NOT_SET -> require(false, "give a number of slots or a percentage");
+        };
+    }
+
+    /** The kernel ends strings at NUL: the rest would be lost silently. */
+    boolean texts(List<String> texts) {
+        List<String> truncated = texts.stream().filter(text -> text.indexOf('\0') >= 0).toList();
+        truncated.forEach(text -> fail(quoted(text) + " holds a NUL character"));
+        return truncated.isEmpty();
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mure.trust.grpc;
+
+import com.google.protobuf.ByteString;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.RootStatus;
+import dev.mure.trust.DesiredCredentials;
+import dev.mure.v1.EnrolmentGrpc;
+import dev.mure.v1.GetStandingRequest;
+import dev.mure.v1.GetStandingResponse;
+import dev.mure.v1.NodeStanding;
+import io.grpc.Channel;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** Asks the cluster what it wants of this node. */
+public final class DesiredCredentialsCall {
+
+    private static final Duration LIMIT = Duration.ofSeconds(3);
+
+    private DesiredCredentialsCall() {}
+
+    /**
+     * Asks once.
+     *
+     * @throws StatusRuntimeException NOT_FOUND if the node is not in the cluster, PERMISSION_DENIED if it was removed; any other if
+     *         nobody knows now
+     */
+    public static GetStandingResponse on(Channel channel) {
+        return EnrolmentGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .getStanding(GetStandingRequest.getDefaultInstance());
+    }
+
+    /** What is wanted of the node's credentials; empty if nothing is. */
+    public static Optional<DesiredCredentials> parse(NodeStanding standing) {
+        Optional<NodeRole> role = switch (standing.getRole()) {
+            case CERTIFICATE_ROLE_WORKER -> Optional.of(NodeRole.WORKER);
+            case CERTIFICATE_ROLE_MANAGER -> Optional.of(NodeRole.MANAGER);
+            case CERTIFICATE_ROLE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+        };
+        Set<String> revokedKeys = standing.getRevokedKeyDigestsList()
+                .stream()
+                .map(DesiredCredentialsCall::hex)
+                .collect(Collectors.toUnmodifiableSet());
+        return role.map(wanted -> new DesiredCredentials(wanted, revokedKeys,
+                standing.hasRoot() ? Optional.of(parse(standing.getRoot())) : Optional.empty()));
+    }
+
+    private static RootStatus parse(dev.mure.v1.RootStanding root) {
+        return new RootStatus(hex(root.getDigest()), root.getExchanging(), hex(root.getKnownDigest()));
+    }
+
+    private static String hex(ByteString bytes) {
+        return HexFormat.of().formatHex(bytes.toByteArray());
+    }
+}

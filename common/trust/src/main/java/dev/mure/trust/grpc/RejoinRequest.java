@@ -1,0 +1,92 @@
+package dev.mure.trust.grpc;
+
+import dev.mure.node.DataDirectory;
+import dev.mure.node.Deadline;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.CertificateEnroller;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.UnknownKeyException;
+import io.grpc.ManagedChannel;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.nio.channels.Channel;
+import java.nio.channels.FileLock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gets a node back into its cluster whose certificate is not good at this time: it was off for too long, or a clock was wrong. Ends as well when
+ * the time has become right, or another process of the node has got another certificate.
+ *
+ * @param managers HOST:PORT; at least one
+ */
+public record RejoinRequest(DataDirectory directory, List<String> managers) {
+
+    private static final Logger log = LoggerFactory.getLogger(RejoinRequest.class);
+
+    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration REMIND = Duration.ofMinutes(1);
+
+    public RejoinRequest {
+        managers = List.copyOf(managers);
+    }
+
+    /**
+     * Asks until it is let in, however long that takes.
+     *
+     * @param present what is in the folder
+     * @throws UnknownKeyException if the cluster does not know the node by its key
+     */
+    public Credentials untilAnswered(Credentials present) throws UnknownKeyException, InterruptedException {
+        log.info("The certificate is good from {}, and it is {}: asking for another one for the same key",
+                present.dates(), Instant.now());
+        SslContext tls = GrpcTls.unshown(new NodeTls(present));
+        Deadline remindAt = Deadline.in(Duration.ZERO);
+        while (true) {
+            StringJoiner why = new StringJoiner("; ");
+            for (String manager : managers) {
+                try {
+                    Optional<Credentials> good = ask(manager, tls);
+                    if (good.isPresent()) {
+                        return good.get();
+                    }
+                } catch (UnknownKeyException e) {
+                    throw e;
+                } catch (IOException e) {
+                    why.add(manager + ": " + e.getMessage());
+                }
+            }
+            if (why.length() > 0 && remindAt.isOver()) {
+                log.warn("No certificate yet: {}", why);
+                remindAt = Deadline.in(REMIND);
+            }
+            Thread.sleep(PAUSE);
+        }
+    }
+
+    /** Empty if another process of the node is asking. */
+    private Optional<Credentials> ask(String manager, SslContext tls) throws IOException, InterruptedException {
+        Optional<FileLock> lock = directory.lock("certificates");
+        if (lock.isEmpty()) {
+            return Optional.empty();
+        }
+        ManagedChannel channel = ManagerConnection.to(manager, tls).build();
+        try (Channel _ = lock.get().acquiredBy()) {
+            CredentialFile file = new CredentialFile(directory);
+            Credentials present =
+                    file.read().orElseThrow(() -> new UnknownKeyException(file.path() + " is there no more"));
+            return Optional.of(present.isGood(Instant.now())
+                    ? present
+                    : new CertificateEnroller(file).again(present,
+                            request -> ReissueCall.on(channel, present.identity().nodeId(), request)));
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package dev.mure.it.bench;
+
+import static org.awaitility.Awaitility.await;
+
+import com.google.gson.JsonObject;
+import dev.mure.it.CommandLineOptions;
+import dev.mure.it.cluster.ProcessMemory;
+import dev.mure.it.cluster.CpuTime;
+import dev.mure.it.docker.DockerEngine;
+import dev.mure.it.docker.EngineApi;
+import dev.mure.it.traffic.EngineHosts;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.SystemCommand;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What managers and an agent need while nothing happens, with one task and with many. Beside them, at the same time and with as many containers, one
+ * engine by itself and one that is the only manager of a Docker Swarm.
+ */
+final class IdleBenchmark implements Benchmark {
+
+    private static final String IMAGE = "redis:3.0.6";
+    private static final String AGENT = "a1";
+    private static final String ALONE = "alone";
+    private static final String SWARM = "swarm";
+
+    @Override
+    public List<String> options() {
+        return List.of("--tasks", "--seconds", "--election-ms");
+    }
+
+    @Override
+    public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
+        DockerEngine.missing().ifPresent(why -> {
+            throw new IllegalArgumentException("rest: " + why);
+        });
+        Duration span = Duration.ofSeconds(options.number("--seconds", 60));
+        JsonObject json = new JsonObject();
+        json.addProperty("measured", "resident memory and share of a core at rest");
+        EngineHosts hosts = new EngineHosts(AGENT, ALONE, SWARM);
+        AgentRuntime runtime = hosts.runtime();
+        int election = options.number("--election-ms", 150);
+        json.addProperty("election_timeout_ms", election);
+        ClusterShape shape = ClusterShape.of(3, 1).withElectionTimeout(Duration.ofMillis(election));
+        try (LocalCluster cluster = LocalCluster.start(shape, runtime, hosts.network())) {
+            DockerEngine swarm = hosts.engine(SWARM);
+            docker(swarm, "swarm init --advertise-addr " + hosts.network().host(SWARM).address());
+            docker(swarm, "service create --detach --no-resolve-image --name redis --replicas 0 " + IMAGE);
+            cluster.cli().run("service", "create", "--name", "redis", "--replicas", "0", IMAGE).succeeded();
+            EngineApi alone = hosts.engine(ALONE).api();
+            int running = 0;
+            for (int tasks : List.of(1, options.number("--tasks", 50))) {
+                for (; running < tasks; running++) {
+                    alone.start(alone.create(IMAGE));
+                }
+                docker(swarm, "service scale --detach redis=" + tasks);
+                await("the swarm's tasks").atMost(Duration.ofMinutes(3))
+                        .until(() -> docker(swarm, "ps --quiet").lines().count() == tasks);
+                cluster.cli().run("service", "scale", "redis=" + tasks).succeeded();
+
+                Map<String, Long> processes = new LinkedHashMap<>();
+                processes.put("leader", cluster.leader().process().pid());
+                processes.put("follower", cluster.follower().process().pid());
+                processes.put("agent", cluster.agent(AGENT).pid());
+                processes.put("dockerd_under_mure", hosts.engine(AGENT).pid());
+                processes.put("dockerd_alone", hosts.engine(ALONE).pid());
+                processes.put("dockerd_with_swarm", swarm.pid());
+                json.add("tasks_" + tasks, measure(processes, span));
+                BenchMain.progress(tasks + " tasks: " + json.get("tasks_" + tasks));
+            }
+        }
+        return json;
+    }
+
+    /** After as long again in which nothing is measured. */
+    private static JsonObject measure(Map<String, Long> processes, Duration span)
+            throws IOException, InterruptedException {
+        Thread.sleep(span);
+        List<Map.Entry<String, CpuTime>> times = processes.entrySet().stream()
+                .map(process -> Map.entry(process.getKey(), new CpuTime(process.getValue())))
+                .toList();
+        Thread.sleep(span);
+        JsonObject json = new JsonObject();
+        times.forEach(time -> json.addProperty(time.getKey() + "_percent_of_a_core",
+                Measurements.rounded(100 * time.getValue().cores())));
+        for (Map.Entry<String, Long> process : processes.entrySet()) {
+            json.addProperty(process.getKey() + "_mb", ProcessMemory.resident(process.getValue()) >> 10);
+        }
+        return json;
+    }
+
+    private static String docker(DockerEngine engine, String words) {
+        return SystemCommand.run(Stream.concat(
+                Stream.of(DockerEngine.client().toString(), "--host", "unix://" + engine.socket()),
+                Stream.of(words.split(" "))).toList());
+    }
+}

@@ -1,0 +1,79 @@
+package dev.mure.it.bench;
+
+import com.google.gson.JsonObject;
+import dev.mure.it.browser.Browser;
+import dev.mure.it.browser.RunningUi;
+import dev.mure.it.cluster.CpuTime;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.v1.ReplicatedMode;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.IntConsumer;
+
+/** How soon the overview of {@code mure ui} shows a cluster and a change in it, and what one open page costs the manager that serves it. */
+final class UiMeasurements {
+
+    private static final int OPENINGS = 5;
+    private static final Duration BETWEEN_OPENINGS = Duration.ofSeconds(2);
+    private static final int CHANGES = 16;
+    private static final Duration BETWEEN_CHANGES = Duration.ofMillis(1_300);
+
+    private final LocalCluster cluster;
+    private final ManagerNode manager;
+    private final String service;
+    private final int replicas;
+
+    /** @param service is scaled up and down by one, and left as it was */
+    UiMeasurements(LocalCluster cluster, String service) {
+        this.cluster = cluster;
+        this.manager = cluster.follower();
+        this.service = service;
+        this.replicas = cluster.control().service(service).getDesiredTasks();
+    }
+
+    void measure(JsonObject json) throws InterruptedException {
+        try (Browser browser = Browser.start(); RunningUi ui = RunningUi.start(cluster.cli(manager.host()))) {
+            json.addProperty("page_closed_manager_cores", Measurements.rounded(coresWhileItChanges(_ -> {})));
+            Measurements openings = new Measurements();
+            for (int i = 0; i < OPENINGS; i++) {
+                browser.open(ui.address());
+                openings.add(awaitClosely(browser, "[data-service]"));
+                // It has had all nodes measure their tasks, on the cores that the next opening needs.
+                Thread.sleep(BETWEEN_OPENINGS);
+            }
+            openings.describe(json, "page_first_rows_");
+            Measurements changes = new Measurements();
+            json.addProperty("page_open_manager_cores", Measurements.rounded(coresWhileItChanges(wanted -> {
+                long begun = System.nanoTime();
+                Duration _ = awaitClosely(browser, "[data-service='" + service + "'][data-count$='/" + wanted + "']");
+                changes.add(Duration.ofNanos(System.nanoTime() - begun));
+            })));
+            changes.describe(json, "page_change_");
+        }
+    }
+
+    private double coresWhileItChanges(IntConsumer changed) throws InterruptedException {
+        CpuTime processor = new CpuTime(manager.process().pid());
+        for (int i = 1; i <= CHANGES; i++) {
+            int wanted = replicas + i % 2;
+            long begun = System.nanoTime();
+            cluster.control().update(service,
+                    spec -> spec.toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(wanted)).build());
+            changed.accept(wanted);
+            Thread.sleep(BETWEEN_CHANGES.minusNanos(System.nanoTime() - begun));
+        }
+        return processor.cores();
+    }
+
+    /** Returns the time since the browser was sent to the page. Its own waiting looks only twice a second. */
+    private static Duration awaitClosely(Browser browser, String selector) {
+        Object millis = browser.evaluate("""
+                new Promise((found, missed) => {
+                    const look = () => document.querySelector("%s") ? found(performance.now()) : setTimeout(look, 10);
+                    setTimeout(() => missed(new Error("not shown within a minute")), 60000);
+                    look();
+                })""".formatted(selector));
+        return Duration.ofMillis(((Number) Objects.requireNonNull(millis)).longValue());
+    }
+}

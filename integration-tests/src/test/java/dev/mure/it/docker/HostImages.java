@@ -1,0 +1,115 @@
+package dev.mure.it.docker;
+
+import com.google.protobuf.ByteString;
+import dev.mure.lab.TestFolder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Makes images from the machine's own programs and their libraries, since no registry is asked. The tags are those of the tutorial and say
+ * nothing about a program's version.
+ */
+public final class HostImages {
+
+    private static final Pattern LIBRARY = Pattern.compile("(/[^ ]+) \\(0x");
+    private static final String PROGRAM = "/usr/bin/redis-server";
+    /** Comes with it. */
+    private static final String CLIENT = "/usr/bin/redis-cli";
+
+    private HostImages() {}
+
+    /** The program that most are made from; empty when it is not installed. */
+    static Optional<Path> redis() {
+        return Optional.of(Path.of(PROGRAM)).filter(Files::isExecutable);
+    }
+
+    /** Makes {@code redis:3.0.6}, {@code redis:3.0.7} and {@code redis:bad}, unless the engine has them. */
+    static void makeRedis(EngineApi engine) {
+        // Other containers may ask it, too.
+        List<String> serve = List.of(PROGRAM, "--save", "", "--loglevel", "warning", "--protected-mode", "no");
+        image(engine, "3.0.6", serve);
+        image(engine, "3.0.7", serve);
+        // An argument that it does not know makes it end with code 1.
+        image(engine, "bad", List.of(PROGRAM, "--no-such-setting", "1"));
+    }
+
+    /** Makes {@code bb:1}, which sleeps, and has {@code /bin/echo}. */
+    public static void makeBusybox(EngineApi engine) {
+        engine.importImage("bb", "1", archive("1", "/bin/busybox", "/bin/echo"),
+                List.of("/bin/busybox", "sh", "-c", "trap exit TERM; /bin/busybox sleep 3600 & wait"), 80);
+    }
+
+    /** Makes what the manual's readers pull from a registry: {@code busybox} with a name for each of its commands, and {@code redis:7}. */
+    public static void makeThoseOfTheManual(EngineApi engine) {
+        engine.importImage("busybox", "latest",
+                archive("latest", List.of("sh", "cat", "httpd", "wget"), "/bin/busybox"), List.of("sh"), 80);
+        image(engine, "7", List.of(PROGRAM));
+    }
+
+    private static void image(EngineApi engine, String tag, List<String> command) {
+        if (!engine.hasImage("redis:" + tag)) {
+            engine.importImage("redis", tag, archive(tag, PROGRAM, CLIENT), command, 6379);
+        }
+    }
+
+    private static ByteString archive(String tag, String... programs) {
+        return archive(tag, List.of(), programs);
+    }
+
+    /** @param links further names of the first program, in {@code /bin} */
+    private static ByteString archive(String tag, List<String> links, String... programs) {
+        try (TestFolder directory = TestFolder.create()) {
+            Path root = directory.folder("root");
+            for (String program : programs) {
+                copy(Path.of(program), root);
+                for (Path library : libraries(program)) {
+                    copy(library, root);
+                }
+            }
+            for (String link : links) {
+                Files.createSymbolicLink(root.resolve("bin").resolve(link), Path.of(programs[0]));
+            }
+            // Makes the images differ, as those of two versions do.
+            Files.writeString(root.resolve("tag"), tag);
+            Files.createDirectories(root.resolve("tmp"));
+            return run(List.of("tar", "-C", root.toString(), "-cf", "-", "."));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The loader among them. */
+    private static List<Path> libraries(String program) throws IOException {
+        try (Stream<String> lines = run(List.of("ldd", program)).toStringUtf8().lines()) {
+            return lines.map(LIBRARY::matcher).filter(Matcher::find).map(found -> Path.of(found.group(1))).toList();
+        }
+    }
+
+    private static void copy(Path file, Path root) throws IOException {
+        Path target = root.resolve(Path.of("/").relativize(file));
+        Files.createDirectories(target.getParent());
+        Files.copy(file.toRealPath(), target, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    private static ByteString run(List<String> command) throws IOException {
+        Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        ByteString output = ByteString.readFrom(process.getInputStream());
+        try {
+            if (process.waitFor() != 0) {
+                throw new IOException(String.join(" ", command) + " failed");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException(e);
+        }
+        return output;
+    }
+}

@@ -1,0 +1,53 @@
+package dev.mure.it.fault;
+
+import dev.mure.it.cluster.NamespaceNetwork;
+import dev.mure.lab.SmallDisk;
+import dev.mure.lab.SteppedClock;
+import java.util.EnumSet;
+import java.util.Set;
+
+/** What a machine must be able to do for some of the faults. */
+public enum FaultRequirement {
+
+    HOSTS("hosts of their own for the nodes, which need root and iproute2"),
+    LOSS("packets that can be lost, which need iptables"),
+    THROTTLE("links that can be slowed down, which need a kernel with the scheduler tbf"),
+    DELAY("packets that can be delayed, which need iptables and a C compiler"),
+    DISKS("small disks, which need root and tmpfs"),
+    CLOCKS("clocks that can be set, which need amd64 or aarch64 and a /tmp without noexec");
+
+    private final String text;
+
+    FaultRequirement(String text) {
+        this.text = text;
+    }
+
+    /** Whether this machine can. */
+    public boolean isThere() {
+        return switch (this) {
+            case HOSTS -> NamespaceNetwork.isPossible();
+            case LOSS -> NamespaceNetwork.canLose();
+            case THROTTLE -> NamespaceNetwork.canThrottle();
+            case DELAY -> NamespaceNetwork.canDelay();
+            case DISKS -> SmallDisk.isPossible();
+            case CLOCKS -> SteppedClock.isPossible();
+        };
+    }
+
+    /** All that this machine can. */
+    public static Set<FaultRequirement> there() {
+        Set<FaultRequirement> there = EnumSet.noneOf(FaultRequirement.class);
+        for (FaultRequirement need : values()) {
+            if (need.isThere()) {
+                there.add(need);
+            }
+        }
+        return there;
+    }
+
+    /** For a person. */
+    @Override
+    public String toString() {
+        return text;
+    }
+}

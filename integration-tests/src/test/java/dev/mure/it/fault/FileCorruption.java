@@ -1,0 +1,49 @@
+package dev.mure.it.fault;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+
+/** What may happen to a file while nobody looks. */
+enum FileCorruption {
+
+    MISSING {
+        @Override
+        void change(Path file) throws IOException {
+            Files.delete(file);
+        }
+    },
+    HALF {
+        @Override
+        void change(Path file) throws IOException {
+            byte[] bytes = Files.readAllBytes(file);
+            Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
+        }
+    },
+    /** The first byte from the middle on that holds something. */
+    FLIPPED {
+        @Override
+        void change(Path file) throws IOException {
+            byte[] bytes = Files.readAllBytes(file);
+            int at = bytes.length / 2;
+            while (at > 0 && bytes[at] == 0) {
+                at--;
+            }
+            bytes[at] ^= 0x11;
+            Files.write(file, bytes);
+        }
+    };
+
+    abstract void change(Path file) throws IOException;
+
+    /** Makes it happen. */
+    void to(Path file) {
+        try {
+            change(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package dev.mure.it.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.Network;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A manager of three loses its data folder, or finds it damaged: the others go on, and it is replaced by two commands. */
+@Tag("on-request")
+class LostDirectoriesIT {
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 3).withSnapshotEntries(100));
+
+    @ParameterizedTest
+    @EnumSource(names = {"FOLLOWER_WIPED", "FOLLOWER_LOG_DAMAGED"})
+    void whatWasAcknowledgedIsThereAndANewManagerTakesThePlace(ManagerFault fault) {
+        new FaultRounds(SHARED.get(), new Network.Loopback()).live(fault);
+        assertThat(SHARED.get().cli().run("swarm", "status").succeeded())
+                .contains("3 of 3 managers online, 2 needed: 1 more may fail");
+    }
+}

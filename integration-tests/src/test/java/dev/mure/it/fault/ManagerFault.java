@@ -1,0 +1,300 @@
+package dev.mure.it.fault;
+
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.Network;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+
+/** What may happen to managers at any moment. When {@link #strike} returns, it has passed: all run and reach each other. */
+public enum ManagerFault {
+
+    LEADER_KILLED {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            killAndStart(cluster, cluster.awaitLeader());
+        }
+    },
+    FOLLOWER_KILLED {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            killAndStart(cluster, cluster.follower());
+        }
+    },
+    LEADER_KILLED_FIVE_TIMES {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            for (int i = 0; i < 5; i++) {
+                killAndStart(cluster, cluster.awaitLeader());
+            }
+        }
+    },
+    ALL_KILLED {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            cluster.managers().forEach(manager -> manager.process().kill());
+            cluster.managers().forEach(manager -> manager.process().start());
+        }
+    },
+    LEADER_STANDS_STILL_FOR_A_SECOND {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            pause(cluster.awaitLeader().process(), Duration.ofSeconds(1));
+        }
+    },
+    LEADER_STANDS_STILL_FOR_FIVE_SECONDS {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            pause(cluster.awaitLeader().process(), Duration.ofSeconds(5));
+        }
+    },
+    LEADER_STANDS_STILL_FOR_FIFTEEN_SECONDS {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            pause(cluster.awaitLeader().process(), Duration.ofSeconds(15));
+        }
+    },
+    FOLLOWER_STANDS_STILL_FOR_FIVE_SECONDS {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            pause(cluster.follower().process(), Duration.ofSeconds(5));
+        }
+    },
+    /** It goes on to receive writes through its socket, and must acknowledge none. */
+    LEADER_CUT_OFF(FaultRequirement.HOSTS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            ManagerNode leader = cluster.awaitLeader();
+            others(cluster, leader).forEach(other -> network.separate(leader.name(), other.name()));
+            hold(CUT);
+            network.heal();
+        }
+    },
+    FOLLOWER_CUT_OFF(FaultRequirement.HOSTS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            ManagerNode follower = cluster.follower();
+            others(cluster, follower).forEach(other -> network.separate(follower.name(), other.name()));
+            hold(CUT);
+            network.heal();
+        }
+    },
+    /** So long that by itself its kernel tries again only a minute later. */
+    FOLLOWER_CUT_OFF_FOR_A_MINUTE(FaultRequirement.HOSTS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            ManagerNode follower = cluster.follower();
+            others(cluster, follower).forEach(other -> network.separate(follower.name(), other.name()));
+            hold(Duration.ofMinutes(1));
+            network.heal();
+        }
+    },
+    /** The third manager reaches both, and must not let them take turns. */
+    LEADER_CUT_OFF_FROM_ONE(FaultRequirement.HOSTS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            network.separate(cluster.awaitLeader().name(), cluster.follower().name());
+            hold(CUT);
+            network.heal();
+        }
+    },
+    /** It hears everybody, and nobody hears it. */
+    LEADER_UNHEARD(FaultRequirement.HOSTS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            ManagerNode leader = cluster.awaitLeader();
+            others(cluster, leader).forEach(other -> network.cut(leader.name(), other.name()));
+            hold(CUT);
+            network.heal();
+        }
+    },
+    /** Everybody hears it, and it hears nobody. */
+    LEADER_DEAF(FaultRequirement.HOSTS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            ManagerNode leader = cluster.awaitLeader();
+            others(cluster, leader).forEach(other -> network.cut(other.name(), leader.name()));
+            hold(CUT);
+            network.heal();
+        }
+    },
+    /** Nobody has a majority. */
+    ALL_SEPARATED(FaultRequirement.HOSTS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            List<ManagerNode> managers = cluster.managers();
+            for (int i = 0; i < managers.size(); i++) {
+                for (int j = 0; j < i; j++) {
+                    network.separate(managers.get(i).name(), managers.get(j).name());
+                }
+            }
+            hold(CUT);
+            network.heal();
+        }
+    },
+    /** Managers and nodes reach each other, but no node another. */
+    NODES_SEPARATED(FaultRequirement.HOSTS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            List<String> nodes = cluster.agents().stream().map(MureProcess::name).toList();
+            for (int i = 0; i < nodes.size(); i++) {
+                for (int j = 0; j < i; j++) {
+                    network.separate(nodes.get(i), nodes.get(j));
+                }
+            }
+            hold(CUT);
+            network.heal();
+        }
+    },
+    /** One packet in ten that reaches a manager is lost. */
+    PACKETS_LOST(FaultRequirement.HOSTS, FaultRequirement.LOSS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            cluster.managers().forEach(manager -> network.lose(manager.name(), 10));
+            hold(CUT);
+            network.heal();
+        }
+    },
+    /** Half of what the leader is told is lost. */
+    LEADER_HARD_OF_HEARING(FaultRequirement.HOSTS, FaultRequirement.LOSS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            network.lose(cluster.awaitLeader().name(), 50);
+            hold(CUT);
+            network.heal();
+        }
+    },
+    /** What the leader sends waits behind what it has sent before. */
+    LEADER_ON_A_SLOW_LINK(FaultRequirement.HOSTS, FaultRequirement.THROTTLE) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            network.throttle(cluster.awaitLeader().name(), 500);
+            hold(CUT);
+            network.heal();
+        }
+    },
+    PACKETS_DELAYED(FaultRequirement.HOSTS, FaultRequirement.DELAY) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            cluster.managers().forEach(manager -> network.delay(manager.name(), Duration.ofMillis(50)));
+            hold(CUT);
+            network.heal();
+        }
+    },
+    LEADER_DISK_FULL(FaultRequirement.DISKS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            FullDisk.of(cluster, cluster.awaitLeader()).strike();
+        }
+    },
+    FOLLOWER_DISK_FULL(FaultRequirement.DISKS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            FullDisk.of(cluster, cluster.follower()).strike();
+        }
+    },
+    LEADER_CLOCK_AN_HOUR_AHEAD(FaultRequirement.CLOCKS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            stepAndBack(cluster, cluster.awaitLeader(), Duration.ofHours(1));
+        }
+    },
+    LEADER_CLOCK_A_DAY_BEHIND(FaultRequirement.CLOCKS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            stepAndBack(cluster, cluster.awaitLeader(), Duration.ofDays(-1));
+        }
+    },
+    /** All certificates have expired for it, its own too. */
+    FOLLOWER_CLOCK_A_YEAR_AHEAD(FaultRequirement.CLOCKS) {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            stepAndBack(cluster, cluster.follower(), Duration.ofDays(365));
+        }
+    },
+    /** It comes back with the same command line, as a new manager, and the old one is removed. */
+    FOLLOWER_WIPED {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            LostManager.replace(cluster, cluster.follower());
+        }
+    },
+    /** It says so and ends, and is replaced. */
+    FOLLOWER_LOG_DAMAGED {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            LostManager.damageAndReplace(cluster, cluster.follower());
+        }
+    },
+    FOLLOWER_KILLED_WHILE_IT_GETS_A_SNAPSHOT {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            new SnapshotInstall(cluster).interrupt(follower -> follower);
+        }
+    },
+    LEADER_KILLED_WHILE_IT_SENDS_A_SNAPSHOT {
+        @Override
+        void strike(LocalCluster cluster, Network network) {
+            new SnapshotInstall(cluster).interrupt(_ -> cluster.awaitLeader());
+        }
+    };
+
+    /** Long enough for several elections. */
+    private static final Duration CUT = Duration.ofSeconds(4);
+
+    @SuppressWarnings("ImmutableEnumChecker") // This one never changes.
+    private final Set<FaultRequirement> needs;
+
+    ManagerFault(FaultRequirement... needs) {
+        this.needs = Set.of(needs);
+    }
+
+    /** What the machine must be able to do. */
+    public Set<FaultRequirement> needs() {
+        return needs;
+    }
+
+    /**
+     * Makes it happen, and pass.
+     *
+     * @param network
+     *            the managers'; left alone by a fault that needs none
+     */
+    abstract void strike(LocalCluster cluster, Network network);
+
+    private static void killAndStart(LocalCluster cluster, ManagerNode manager) {
+        manager.process().kill();
+        cluster.awaitLeader();
+        manager.process().start();
+    }
+
+    private static void pause(MureProcess process, Duration time) {
+        process.pause();
+        hold(time);
+        process.resume();
+    }
+
+    private static void stepAndBack(LocalCluster cluster, ManagerNode manager, Duration offset) {
+        cluster.clock(manager).step(offset);
+        hold(CUT);
+        cluster.clock(manager).step(Duration.ZERO);
+    }
+
+    private static List<ManagerNode> others(LocalCluster cluster, ManagerNode manager) {
+        List<ManagerNode> others = new ArrayList<>(cluster.managers());
+        others.remove(manager);
+        return others;
+    }
+
+    /** A fault that lasts is not over before its time is. */
+    private static void hold(Duration time) {
+        long end = System.nanoTime() + time.toNanos();
+        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package dev.mure.it.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.it.ObservedService;
+import dev.mure.it.Specs;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.Network;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.ServiceSpec;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** A service with a published port: what answers on each node is what the state says. The nodes need hosts of their own. */
+record PublishedService(LocalCluster cluster, Network network, ObservedService service) {
+
+    private static final int PORT = 8123;
+    private static final int REPLICAS = 3;
+    private static final Duration LOOK = Duration.ofMillis(200);
+    /** Asks each address so often that every task has had its turn, and writes it with what it heard. */
+    private static final String ASK = """
+            for $a (@ARGV) {
+                for (1..30) {
+                    $s = IO::Socket::INET->new(PeerAddr => $a, Timeout => 5) or next;
+                    print $s "GET / HTTP/1.1\\r\\n\\r\\n";
+                    @l = <$s>;
+                    print "$a $l[-1]" if $l[0] =~ / 200 /;
+                }
+            }
+            """;
+
+    static PublishedService start(LocalCluster cluster, Network network, String name) {
+        ServiceSpec.Builder spec = Specs.service(name, "serving:1", REPLICAS).toBuilder();
+        spec.getEndpointBuilder().addPorts(IngressPort.newBuilder().setPublishedPort(PORT).setTargetPort(80));
+        cluster.control().create(spec.build());
+        ObservedService service = new ObservedService(cluster, name);
+        service.awaitRunning(1, REPLICAS);
+        return new PublishedService(cluster, network, service);
+    }
+
+    void assertAnswersAsTheStateSays() {
+        await("each node answers for the tasks that run").atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO)
+                .pollInterval(LOOK).untilAsserted(() -> {
+                    SortedSet<String> running = service.tasks().stream().filter(ObservedService::runs)
+                            .map(task -> Integer.toString(task.getSlot()))
+                            .collect(Collectors.toCollection(TreeSet::new));
+                    List<String> nodes = cluster.agents().stream()
+                            .map(agent -> network.host(agent.name()).address() + ":" + PORT).toList();
+                    Map<String, SortedSet<String>> answering = ask(nodes);
+                    assertThat(answering).containsOnlyKeys(nodes);
+                    assertThat(answering.values()).containsOnly(running);
+                });
+    }
+
+    private Map<String, SortedSet<String>> ask(List<String> addresses) {
+        List<String> command = new ArrayList<>(network.host("visitors").launcher());
+        command.addAll(List.of("perl", "-MIO::Socket::INET", "-e", ASK));
+        command.addAll(addresses);
+        try {
+            Process asking = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+            String said = new String(asking.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return said.lines().map(line -> line.split(" ")).collect(Collectors.groupingBy(words -> words[0],
+                    TreeMap::new, Collectors.mapping(words -> words[1], Collectors.toCollection(TreeSet::new))));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void remove() {
+        cluster.control().remove(service.name());
+    }
+}

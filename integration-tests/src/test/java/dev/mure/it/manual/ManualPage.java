@@ -1,0 +1,55 @@
+package dev.mure.it.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A page of the manual, or some of its sections. What stands behind {@code $} in a block of the kind {@code console} is to be typed. */
+record ManualPage(String text) {
+
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```console\n(.*?)^```$");
+    /** A here-document, or a line with those that continue it; then what is shown. */
+    private static final Pattern STEP =
+            Pattern.compile("(?m)^\\$ (.*<<'EOF'\n(?s:.*?)\nEOF|(?:.*\\\\\n)*.*)\n((?:(?!\\$ ).*\n)*)");
+
+    static ManualPage of(String name) throws IOException {
+        return new ManualPage(Files.readString(Path.of("../docs", name)));
+    }
+
+    /** Without the sections whose headings end with those words. */
+    ManualPage without(String words) {
+        return sections(heading -> !heading.endsWith(words));
+    }
+
+    /** The sections alone whose headings are those. */
+    ManualPage only(String heading) {
+        return sections(line -> line.endsWith("# " + heading));
+    }
+
+    private ManualPage sections(Predicate<String> heading) {
+        List<String> all = List.of(text.split("(?m)^(?=##+ )"));
+        List<String> kept =
+                all.stream().filter(section -> heading.test(section.lines().findFirst().orElse(""))).toList();
+        assertThat(kept).as("the page has such a section, and others").isNotEmpty().hasSizeLessThan(all.size());
+        return new ManualPage(String.join("", kept));
+    }
+
+    List<ManualStep> steps() {
+        List<ManualStep> steps = new ArrayList<>();
+        for (Matcher block = BLOCK.matcher(text); block.find();) {
+            for (Matcher step = STEP.matcher(block.group(1)); step.find();) {
+                steps.add(new ManualStep(step.group(1), step.group(2).lines().filter(line -> !line.isBlank()).toList()));
+            }
+        }
+        assertThat(steps).as("a step for each prompt").isNotEmpty()
+                .hasSize((int) text.lines().filter(line -> line.startsWith("$ ")).count());
+        return steps;
+    }
+}

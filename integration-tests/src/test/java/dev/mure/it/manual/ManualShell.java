@@ -1,0 +1,45 @@
+package dev.mure.it.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.lab.MureCli;
+import dev.mure.lab.TestFolder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** One shell in an empty folder, into which a reader types a page from top to bottom. */
+final class ManualShell {
+
+    private static final Duration LIMIT = Duration.ofMinutes(10);
+
+    private ManualShell() {}
+
+    /** Stops at the first step that ends otherwise than the page says. */
+    static void type(MureCli reader, List<ManualStep> steps) throws IOException {
+        try (TestFolder directory = TestFolder.create()) {
+            Path seen = directory.folder("seen");
+            StringBuilder script = new StringBuilder("export no_proxy=localhost; cd " + directory.folder("empty") + "\n");
+            for (int i = 0; i < steps.size(); i++) {
+                ManualStep step = steps.get(i);
+                script.append("{ %s\n} >%s 2>&1\n".formatted(step.command(), seen.resolve(i + ".out")))
+                        .append("code=$?; echo $code >%s\n".formatted(seen.resolve(i + ".code")))
+                        .append("[ $code = %d ] || exit 1\n".formatted(step.exitCode()));
+            }
+            Path file = Files.writeString(seen.resolve("typed.sh"), script);
+
+            String trouble = reader.startTyping(". " + file).await(LIMIT).err();
+
+            assertThat(trouble).as("what the shell says").isEmpty();
+            for (int i = 0; i < steps.size(); i++) {
+                ManualStep step = steps.get(i);
+                String output = Files.readString(seen.resolve(i + ".out"));
+                assertThat(Files.readString(seen.resolve(i + ".code")).strip())
+                        .as("exit code of%n$ %s%n%s", step.command(), output).isEqualTo("" + step.exitCode());
+                step.assertShownIn(output);
+            }
+        }
+    }
+}

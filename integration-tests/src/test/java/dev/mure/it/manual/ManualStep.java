@@ -1,0 +1,49 @@
+package dev.mure.it.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A command of a page. It ends with 0, unless its comment is {@code # exit code N}.
+ *
+ * @param shown
+ *            the lines below it: an excerpt of what it prints, in which {@code …} stands for any text
+ */
+record ManualStep(String command, List<String> shown) {
+
+    private static final Pattern EXIT_CODE = Pattern.compile("# exit code (\\d+)$");
+
+    ManualStep {
+        shown = List.copyOf(shown);
+    }
+
+    int exitCode() {
+        Matcher comment = EXIT_CODE.matcher(command);
+        return comment.find() ? Integer.parseInt(comment.group(1)) : 0;
+    }
+
+    /** Each shown line is printed, and in that order. */
+    void assertShownIn(String output) {
+        Iterator<String> printed = output.lines().map(ManualStep::masked).iterator();
+        for (String line : shown) {
+            Pattern wanted = Pattern.compile(Pattern.quote(masked(line)).replace("…", "\\E.*\\Q"));
+            boolean found = false;
+            while (!found && printed.hasNext()) {
+                found = wanted.matcher(printed.next()).matches();
+            }
+            assertThat(found).as("the page shows \"%s\" of%n$ %s%n%s", line, command, output).isTrue();
+        }
+    }
+
+    /** Without what differs from run to run: ids, nodes, ages, and so the widths of columns. */
+    private static String masked(String line) {
+        return line.strip().replaceAll("\\s+", " ")
+                .replaceAll("(\\d+ \\w+|[Aa]bout a minute|[Ll]ess than a second) ago", "AGE")
+                .replaceAll("\\b([0-9a-z]{25}|[0-9a-z]{12})\\b", "ID")
+                .replaceAll("\\b[am]\\d\\b", "NODE");
+    }
+}

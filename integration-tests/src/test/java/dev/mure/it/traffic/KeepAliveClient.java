@@ -1,0 +1,59 @@
+package dev.mure.it.traffic;
+
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.Network;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Of a visitor who asks one thing after the other. */
+final class KeepAliveClient implements AutoCloseable {
+
+    private final Process client;
+    private final BufferedReader answers;
+
+    private KeepAliveClient(Process client) {
+        this.client = client;
+        this.answers = client.inputReader();
+    }
+
+    /** The client makes another connection when it has lost one, of which {@code CLIENT ID} tells. */
+    static KeepAliveClient toRedis(Network network, String node, int port) {
+        List<String> command = new ArrayList<>(network.host("visitors").launcher());
+        command.addAll(List.of("redis-cli", "-h", network.host(node).address(), "-p", Integer.toString(port)));
+        try {
+            return new KeepAliveClient(new ProcessBuilder(command).redirectErrorStream(true).start());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    String ask(String question) {
+        try {
+            client.outputWriter().write(question + "\n");
+            client.outputWriter().flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return CompletableFuture.supplyAsync(this::answer, Thread::startVirtualThread)
+                .orTimeout(LocalCluster.SETTLE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private String answer() {
+        try {
+            return String.valueOf(answers.readLine());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        client.destroy();
+    }
+}

@@ -1,0 +1,99 @@
+package dev.mure.it.traffic;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * A program that sends requests until its input ends, each on a connection of its own, and then says how many there were, how many got no answer, how
+ * many milliseconds the slowest took, for how many nobody got an answer, and what became of those without an answer. Each address has clients of its own; some of their requests take
+ * the server a second.
+ */
+final class LoadProgram {
+
+    private static final int ONE_IS_LONG = 50;
+    /** What is refused or reset is lost; how quick a busy machine is, a benchmark tells. */
+    private static final int LIMIT_MILLIS = 120_000;
+    private static final long PAUSE_NANOS = 10_000_000;
+
+    private static final AtomicInteger SENT = new AtomicInteger();
+    private static final Queue<String> LOST = new ConcurrentLinkedQueue<>();
+    private static final AtomicLong SLOWEST_MILLIS = new AtomicLong();
+    private static final AtomicLong LAST_ANSWER_NANOS = new AtomicLong(System.nanoTime());
+    private static final AtomicLong GAP_MILLIS = new AtomicLong();
+    private static volatile boolean stopped;
+
+    private LoadProgram() {}
+
+    /** What they say, and how an answer to it begins. */
+    enum Question {
+        WEB("GET /%s HTTP/1.1\r\nHost: web\r\nConnection: close\r\n\r\n", "HTTP/1.1 200"),
+        REDIS("PING\r\nQUIT\r\n", "+PONG");
+
+        private final String text;
+        private final String answer;
+
+        Question(String text, String answer) {
+            this.text = text;
+            this.answer = answer;
+        }
+    }
+
+    /** @param arguments a {@link Question}, the number of clients of each address, then HOST:PORT each */
+    public static void main(String[] arguments) throws Exception {
+        Question question = Question.valueOf(arguments[0]);
+        List<Thread> clients = new ArrayList<>();
+        int each = Integer.parseInt(arguments[1]);
+        for (String address : List.of(arguments).subList(2, arguments.length)) {
+            int colon = address.lastIndexOf(':');
+            for (int i = 0; i < each; i++) {
+                clients.add(Thread.ofVirtual().start(() -> visit(question, address.substring(0, colon),
+                        Integer.parseInt(address.substring(colon + 1)))));
+            }
+        }
+        int _ = System.in.read();
+        stopped = true;
+        for (Thread client : clients) {
+            client.join();
+        }
+        System.out.println(SENT + " " + LOST.size() + " " + SLOWEST_MILLIS + " " + GAP_MILLIS);
+        LOST.stream().limit(10).forEach(System.out::println);
+    }
+
+    private static void visit(Question question, String host, int port) {
+        for (int i = 1; !stopped; i++) {
+            int number = SENT.incrementAndGet();
+            long begun = System.nanoTime();
+            String answer = answer(host, port, String.format(question.text, i % ONE_IS_LONG == 0 ? "long" : ""));
+            long millis = (System.nanoTime() - begun) / 1_000_000;
+            SLOWEST_MILLIS.accumulateAndGet(millis, Math::max);
+            if (answer.startsWith(question.answer)) {
+                long now = System.nanoTime();
+                GAP_MILLIS.accumulateAndGet((now - LAST_ANSWER_NANOS.getAndSet(now)) / 1_000_000, Math::max);
+            } else {
+                LOST.add(Instant.now() + " request " + number + " to " + host + " after " + millis + " ms: " + answer);
+            }
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+    }
+
+    private static String answer(String host, int port, String question) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(host, port), LIMIT_MILLIS);
+            socket.setSoTimeout(LIMIT_MILLIS);
+            socket.getOutputStream().write(question.getBytes(StandardCharsets.US_ASCII));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package dev.mure.manager;
+
+import dev.mure.manager.doors.control.trust.EncryptionKeys;
+import dev.mure.manager.life.start.ManagerOptions;
+import dev.mure.manager.replication.raft.feed.StateFeed;
+import dev.mure.manager.replication.vault.UnlockKey;
+import dev.mure.node.DataDirectory;
+import dev.mure.node.ManagerSocket;
+import dev.mure.trust.JoinToken;
+import dev.mure.trust.RootCertificate;
+import dev.mure.v1.ClusterTrust;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What the first manager of a new cluster tells who started it: how others join. The tokens are shown on a terminal only; what is
+ * written elsewhere ends in a log that others read.
+ *
+ * @param address HOST:PORT at which others reach it
+ * @param alone nobody on another machine does
+ * @param client the command line that finds this manager, as {@code mure}
+ */
+record JoinInstructions(String address, boolean alone, String client, String nodeId) {
+
+    /** Where the installed service has its socket. */
+    private static final Path SERVICE = Path.of("/run/mure/mure.sock");
+
+    static JoinInstructions of(ManagerOptions options, String nodeId) {
+        List<Path> usual = List.of(DataDirectory.defaultPath().resolve(ManagerSocket.NAME).toAbsolutePath(), SERVICE);
+        Path socket = options.socketPath();
+        return new JoinInstructions(options.grpcAddress(), options.isOnLoopback(),
+                usual.contains(socket) ? "mure" : "mure --host unix://" + socket, nodeId);
+    }
+
+    void print(StateFeed feed, PrintStream out) {
+        boolean terminal = Optional.ofNullable(System.console()).filter(console -> console.isTerminal()).isPresent();
+        Optional<ClusterTrust> trust = feed.current().cluster().map(cluster -> cluster.getTrust());
+        out.print(text(terminal ? trust : Optional.empty()));
+        EncryptionKeys.unlockKeyOf(feed.current())
+                .ifPresent(key -> out.print(unlocking(terminal ? Optional.of(key) : Optional.empty())));
+        out.flush();
+    }
+
+    /** With the unlock key if there is one to show. */
+    String unlocking(Optional<UnlockKey> key) {
+        return key.isPresent()
+                ? """
+                        To unlock a swarm manager after it restarts, run the `mure swarm unlock`
+                        command and provide the following key:
+
+                            %s
+
+                        Remember to store this key in a password manager, since without it you
+                        will not be able to restart the manager.
+
+                        """.formatted(key.get().text())
+                : """
+                        To unlock a swarm manager after it restarts, run the `mure swarm unlock`
+                        command and provide the key that `%s swarm unlock-key` prints now.
+
+                        """.formatted(client);
+    }
+
+    /** With tokens if there are any to show. */
+    String text(Optional<ClusterTrust> trust) {
+        String begun = "Swarm initialized: current node (%s) is now a manager.\n\n".formatted(nodeId);
+        String reach = alone
+                ? "It is on loopback, so only processes of this machine can join.\n\n"
+                : "";
+        return begun + reach + trust.map(this::commands).orElseGet(() -> """
+                To add a worker to this swarm, run '%1$s swarm join-token worker' here,
+                and what that prints on the other machine. For a manager: '%1$s swarm join-token manager'.
+
+                """.formatted(client));
+    }
+
+    private String commands(ClusterTrust trust) {
+        return """
+                To add a worker to this swarm, run the following command:
+
+                    mure agent --runtime docker --join %s --token %s
+
+                To add a manager to this swarm, run the following command:
+
+                    mure manager --join %s --token %s
+
+                """.formatted(address, token(trust, trust.getWorkerSecret()), address,
+                token(trust, trust.getManagerSecret()));
+    }
+
+    private static String token(ClusterTrust trust, String secret) {
+        try {
+            return JoinToken.of(RootCertificate.parse(trust.getRootCertificate().toByteArray()), secret).text();
+        } catch (CertificateException e) {
+            throw new IllegalStateException("the state's root certificate can't be read", e);
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package dev.mure.manager;
+
+import com.google.protobuf.Timestamp;
+import dev.mure.manager.doors.control.stack.StackController;
+import dev.mure.manager.doors.forwarding.LeaderChangeSignal;
+import dev.mure.manager.life.joining.NewCluster;
+import dev.mure.manager.life.recovery.PostRecovery;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.PlanningRound;
+import dev.mure.manager.planning.orchestrator.Planners;
+import dev.mure.manager.replication.leader.BatchLog;
+import dev.mure.manager.replication.leader.DataKeyConfirmation;
+import dev.mure.manager.replication.leader.LeaderLoop;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.RootRetirement;
+import dev.mure.manager.replication.leader.LostManagerDetector;
+import dev.mure.manager.replication.leader.StopReleaser;
+import dev.mure.manager.replication.leader.RouteAcks;
+import dev.mure.manager.replication.leader.TermDecisions;
+import dev.mure.manager.replication.leader.LeaderTask;
+import dev.mure.manager.replication.raft.LeaderTerm;
+import dev.mure.manager.replication.raft.LeadershipListener;
+import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.vault.DataKeys;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sets going what runs while this manager leads, ends it with the term, and wakes the requests that wait for a leader. Called on the
+ * listener's one thread.
+ */
+final class LeaderTasks implements LeadershipListener {
+
+    private static final Logger log = LoggerFactory.getLogger(LeaderTasks.class);
+
+    private static final Duration FIRST_DECISION = Duration.ofSeconds(10);
+    private static final Duration WATCH_PERIOD = Duration.ofMillis(500);
+    private static final Duration SETTLEMENT_PERIOD = Duration.ofSeconds(2);
+    /** An update waits for each of its stops. Most looks find none. */
+    private static final Duration RELEASE_PERIOD = Duration.ofMillis(50);
+    private static final Duration STACK_PERIOD = Duration.ofMillis(100);
+    /** A manager this long silent does not serve its agents either. */
+    private static final Duration SILENCE = Duration.ofSeconds(2);
+
+    private final RaftMember member;
+    private final TermDecisions leadership;
+    private final PlanningRound planning;
+    private final NewCluster newCluster;
+    private final IdSource ids;
+    private final UnaryOperator<BatchLog> watched;
+    private final DataKeys keys;
+    private final LeaderChangeSignal news;
+    private final RouteAcks routes;
+    /** Of the open term. */
+    private List<LeaderTask> duties = List.of();
+
+    /**
+     * The duties of a manager.
+     *
+     * @param watched looks at what goes into the log of a term
+     * @param routes what nodes confirm
+     */
+    LeaderTasks(RaftMember member, TermDecisions leadership, IdSource ids, NewCluster newCluster,
+            UnaryOperator<BatchLog> watched, DataKeys keys, LeaderChangeSignal news, RouteAcks routes) {
+        this.member = member;
+        this.leadership = leadership;
+        this.newCluster = newCluster;
+        this.ids = ids;
+        this.watched = watched;
+        this.keys = keys;
+        this.news = news;
+        this.routes = routes;
+        this.planning = new PlanningRound(Planners.inOrder(ids));
+    }
+
+    @Override
+    public void termOpened(LeaderTerm term) {
+        log.info("This manager leads, term {}", term.number());
+        leadership.begin(() -> new LeaderLoop(term.number(), watched.apply(term::submit), member.feed().current(),
+                member.feed()::now, LeaderTasks::wallTime, planning, () -> term.close("the leader's loop ended")));
+        news.tell();
+        Thread.ofVirtual().name("first-decision-" + term.number()).start(this::makeCluster);
+        duties = List.of(
+                new LostManagerDetector(term.number(), leadership, () -> member.reachableVoters(SILENCE), WATCH_PERIOD),
+                new DataKeyConfirmation(term.number(), leadership, member.feed()::current, member.feed()::logIndex,
+                        member::allHave, SETTLEMENT_PERIOD),
+                new RootRetirement(term.number(), leadership, member.feed()::current,
+                        () -> member.reachableVoters(SILENCE), WATCH_PERIOD),
+                new StopReleaser(term.number(), leadership, member.feed()::current, member.feed()::now, routes,
+                        RELEASE_PERIOD, member.feed()::awaitAfter),
+                new StackController(term.number(), leadership, member.feed()::current, member.feed()::now, ids,
+                        STACK_PERIOD, member.feed()::awaitAfter));
+        duties.forEach(LeaderTask::start);
+    }
+
+    @Override
+    public void termClosed(LeaderTerm term) {
+        log.info("This manager no longer leads, term {} is over", term.number());
+        leadership.end();
+        duties.forEach(LeaderTask::close);
+        duties = List.of();
+        news.tell();
+    }
+
+    @Override
+    public void leaderFound() {
+        news.tell();
+    }
+
+    /** The leader of a fresh cluster writes its first objects; every later one has nothing to write. */
+    private void makeCluster() {
+        try {
+            newCluster.complete(keys, leadership, FIRST_DECISION);
+            if (member.recovered()) {
+                leadership.commit(PostRecovery.note(member.peerId(), member.moved()), FIRST_DECISION);
+                member.recoveryNoted();
+                log.warn("The cluster was made anew out of this manager");
+            }
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
+            log.debug("The cluster object is left to the next leader: {}", e.getMessage());
+        } catch (IOException e) {
+            log.error("What begins the cluster is not complete, which the next start mends: {}", e.toString());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static Timestamp wallTime() {
+        Instant now = Instant.now();
+        return Timestamp.newBuilder().setSeconds(now.getEpochSecond()).setNanos(now.getNano()).build();
+    }
+}

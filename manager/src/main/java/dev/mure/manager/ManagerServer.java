@@ -1,0 +1,398 @@
+package dev.mure.manager;
+
+import dev.mure.manager.doors.control.ControlMethods;
+import dev.mure.manager.doors.control.ExplainCalls;
+import dev.mure.manager.doors.control.Forecaster;
+import dev.mure.manager.doors.control.StreamCalls;
+import dev.mure.manager.doors.control.arrival.ImportCalls;
+import dev.mure.manager.doors.control.event.EventWatches;
+import dev.mure.manager.doors.control.node.LeaveActions;
+import dev.mure.manager.doors.control.node.LeaveSwarm;
+import dev.mure.manager.doors.control.node.NodeCalls;
+import dev.mure.manager.doors.control.node.NodeViews;
+import dev.mure.manager.doors.control.object.FileCalls;
+import dev.mure.manager.doors.control.object.NetworkCalls;
+import dev.mure.manager.doors.control.object.VolumeCalls;
+import dev.mure.manager.doors.control.overview.ClusterWatches;
+import dev.mure.manager.doors.control.service.ServiceCalls;
+import dev.mure.manager.doors.control.service.ServiceWatches;
+import dev.mure.manager.doors.control.stack.StackCalls;
+import dev.mure.manager.doors.control.swarm.DescribeSwarm;
+import dev.mure.manager.doors.control.swarm.SwarmCalls;
+import dev.mure.manager.doors.control.trust.ClientCertificates;
+import dev.mure.manager.doors.control.trust.EncryptionKeys;
+import dev.mure.manager.doors.control.trust.JoinTokens;
+import dev.mure.manager.doors.control.trust.TrustCalls;
+import dev.mure.manager.doors.control.usage.UsageCalls;
+import dev.mure.manager.doors.control.usage.UsageQuery;
+import dev.mure.manager.doors.dispatcher.Dispatcher;
+import dev.mure.manager.doors.docker.DockerApi;
+import dev.mure.manager.doors.enrolment.EnrolmentService;
+import dev.mure.manager.doors.forwarding.LeaderForwarding;
+import dev.mure.manager.doors.forwarding.LeaderClient;
+import dev.mure.manager.doors.forwarding.LeaderChangeSignal;
+import dev.mure.manager.doors.forwarding.LeaderReads;
+import dev.mure.manager.doors.forwarding.ManagerChannels;
+import dev.mure.manager.doors.grpc.AccessControl;
+import dev.mure.manager.doors.grpc.CallLogger;
+import dev.mure.manager.doors.grpc.GrpcServer;
+import dev.mure.manager.doors.grpc.RequestLimits;
+import dev.mure.manager.doors.http.ConnectBridge;
+import dev.mure.manager.doors.http.DockerApiHandler;
+import dev.mure.manager.doors.http.HttpAuthentication;
+import dev.mure.manager.doors.http.HealthHandler;
+import dev.mure.manager.doors.http.HttpApiServer;
+import dev.mure.manager.doors.http.MetricsHandler;
+import dev.mure.manager.doors.http.InProcessChannel;
+import dev.mure.manager.doors.metrics.HealthMetrics;
+import dev.mure.manager.doors.metrics.Metrics;
+import dev.mure.manager.doors.metrics.ProposalMetrics;
+import dev.mure.manager.doors.metrics.RaftMetrics;
+import dev.mure.manager.doors.metrics.RequestMetrics;
+import dev.mure.manager.doors.metrics.SessionMetrics;
+import dev.mure.manager.doors.metrics.StateMetrics;
+import dev.mure.manager.doors.metrics.UsageMetrics;
+import dev.mure.manager.doors.peer.AgentQueryRouter;
+import dev.mure.manager.doors.peer.LeaderReporter;
+import dev.mure.manager.doors.peer.PeerService;
+import dev.mure.manager.doors.streams.AgentStreams;
+import dev.mure.manager.life.cluster.FeedAppliedState;
+import dev.mure.manager.life.cluster.ReachableLeader;
+import dev.mure.manager.life.cluster.PeerHealthMonitor;
+import dev.mure.manager.life.cluster.FeatureLevelQuery;
+import dev.mure.manager.life.cluster.GrpcTermProbe;
+import dev.mure.manager.life.cluster.RaftMembership;
+import dev.mure.manager.life.cluster.RaftView;
+import dev.mure.manager.life.cluster.SwarmView;
+import dev.mure.manager.life.joining.NewCluster;
+import dev.mure.manager.life.joining.MembershipWatcher;
+import dev.mure.manager.life.start.ManagerOptions;
+import dev.mure.manager.life.unlocking.Autolock;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.FeatureLevelGate;
+import dev.mure.manager.replication.leader.RouteAcks;
+import dev.mure.manager.replication.leader.TermDecisions;
+import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.state.limits.HttpTimeouts;
+import dev.mure.node.DataDirectory;
+import dev.mure.node.RandomId;
+import dev.mure.trust.CredentialRenewal;
+import dev.mure.trust.CertificateEnroller;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.UnknownKeyException;
+import dev.mure.trust.grpc.ConfirmationCall;
+import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.trust.grpc.ReissueCall;
+import dev.mure.trust.grpc.RenewalCall;
+import dev.mure.v1.ReleaseManagerRequest;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The parts of a manager around its Raft member, put together: leader, APIs, dispatcher, doors. */
+final class ManagerServer {
+
+    private static final Logger log = LoggerFactory.getLogger(ManagerServer.class);
+
+    /** How long a request waits for a leader: several elections. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration HAND_OVER = Duration.ofSeconds(2);
+    private static final Duration SUCCESSOR_BEGINS = Duration.ofSeconds(1);
+    private static final Duration LAST_COMMITS = Duration.ofMillis(500);
+    /** In which the answer to the client that made this manager leave gets out. */
+    private static final Duration LAST_ANSWER = Duration.ofMillis(300);
+    private static final Duration LAST_CALLS = Duration.ofSeconds(1);
+
+    private final RaftMember member;
+    private final ManagerChannels channels;
+    /** On which this manager shows no certificate. */
+    private final ManagerChannels unshown;
+    private final Supplier<List<String>> others;
+    private final TermDecisions leadership = new TermDecisions();
+    private final LeaderChangeSignal news = new LeaderChangeSignal();
+    private final LeaderTasks duties;
+    private final PeerHealthMonitor pulse;
+    private final Autolock autolock;
+    private final CompletableFuture<Void> departed = new CompletableFuture<>();
+    private volatile boolean leaving;
+    private final ServiceWatches watches;
+    private final EventWatches events;
+    private final ClusterWatches overview;
+    private final Dispatcher dispatcher;
+    private final GrpcServer grpc;
+    private final InProcessChannel own;
+    private final HttpApiServer http;
+    private final CredentialRenewal renewal;
+    private final MembershipWatcher standing;
+    private volatile boolean stopping;
+    private final Thread renewing = Thread.ofVirtual().name("certificate-renewal").unstarted(this::renew);
+
+    /** @param others HOST:PORT of the other managers, as far as they are known */
+    ManagerServer(ManagerOptions options, DataDirectory directory, NodeTls tls, DataKeys keys, RaftMember member,
+            ManagerChannels channels, Supplier<List<String>> others, SecureRandom random) throws IOException {
+        this.member = member;
+        this.channels = channels;
+        this.others = others;
+        unshown = new ManagerChannels(GrpcTls.unshown(tls), System::nanoTime);
+        String nodeId = tls.credentials().identity().nodeId();
+        IdSource ids = () -> RandomId.next(random);
+        Metrics metrics = new Metrics();
+        ProposalMetrics proposals = new ProposalMetrics(metrics, leadership, System::nanoTime);
+        RouteAcks routes = new RouteAcks();
+        duties = new LeaderTasks(member, leadership, ids,
+                new NewCluster(directory, options.name(), options.autolock(), random), proposals::measured, keys, news,
+                routes);
+        autolock = new Autolock(member.feed(), keys);
+        FeedAppliedState state = new FeedAppliedState(member.feed());
+        GrpcTermProbe terms = new GrpcTermProbe(member.feed(), channels);
+        Decisions decisions = new FeatureLevelGate(leadership,
+                new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), terms));
+        pulse = new PeerHealthMonitor(member.peerId(), member::voters, member::leaderPeerId, member.feed(), terms,
+                this::leaderKnown);
+        RaftView raft = new RaftView(member, member.readBarrier(terms));
+        CallLogger calls = new CallLogger(new RequestMetrics(metrics), System::nanoTime);
+        LeaderClient leader = new LeaderClient(nodeId, raft, state, channels);
+        LeaderReads reads = new LeaderReads(leadership, raft, leader, news, state, pulse, TIMEOUT);
+        watches = new ServiceWatches(state, reads, pulse);
+        overview = new ClusterWatches(nodeId, reads, raft, pulse, ClusterWatches.BEAT);
+        events = new EventWatches(state, reads, InstantSource.system());
+        RaftMembership membership = new RaftMembership(member, decisions);
+        LeaveSwarm departure =
+                new LeaveSwarm(releaseOf(nodeId, member), new WayOut(), leadership, state, leader, pulse);
+        dispatcher = new Dispatcher(nodeId, state, new ReachableLeader(raft, pulse),
+                new LeaderReporter(leadership, leader, routes), ids, System::nanoTime);
+        AgentQueryRouter agents = new AgentQueryRouter(nodeId, state, dispatcher, channels);
+        AgentStreams streams = new AgentStreams(nodeId, state, agents, ids);
+        UsageQuery usage = new UsageQuery(state, agents, System::nanoTime);
+        Forecaster forecasts = new Forecaster(decisions);
+        ServerServiceDefinition control = ServerInterceptors.intercept(forwarding(calls, leader, ControlMethods.of(
+                decisions, reads,
+                new ServiceCalls(forecasts, reads, ids, state::nowMillis, watches, agents),
+                new ImportCalls(ids, state::nowMillis),
+                new StackCalls(decisions, reads, ids, state::nowMillis, agents),
+                new FileCalls(ids),
+                new VolumeCalls(),
+                new UsageCalls(state, usage),
+                new NetworkCalls(ids, state),
+                new NodeCalls(decisions, forecasts, new NodeViews(nodeId, raft, leader, pulse), raft, membership,
+                        departure),
+                new SwarmCalls(reads, raft, departure,
+                        new DescribeSwarm(leader, new SwarmView(nodeId, options.httpAddress(), member, raft, pulse))),
+                new TrustCalls(decisions, state::nowMillis, new JoinTokens(nodeId, random),
+                        new ClientCertificates(random, InstantSource.system()),
+                        new EncryptionKeys(keys::ring, random)),
+                new StreamCalls(state, streams), events, overview,
+                new ExplainCalls(reads, state::nowMillis, pulse))), new RequestLimits());
+        ServerServiceDefinition peer = forwarding(calls, leader,
+                new PeerService(decisions, state, raft, membership, keys::ring, dispatcher, routes).bindService());
+        EnrolmentService signing = new EnrolmentService(decisions, random, InstantSource.system());
+        ServerServiceDefinition enrolment = forwarding(calls, leader, signing.bindService());
+        AccessControl access = new AccessControl(state, InstantSource.system(), System::nanoTime);
+        grpc = new GrpcServer(new InetSocketAddress(options.bindHost(), options.grpcPort()), GrpcTls.server(tls),
+                access, this::obstacle,
+                List.of(control, peer, enrolment, dispatcher.service(streams::arrived).bindService()));
+        own = new InProcessChannel(List.of(ServerInterceptors.intercept(control, AccessControl.named())));
+        renewal = new CredentialRenewal(directory, tls,
+                request -> leadership.leading()
+                        ? signing.renewOwn(request, tls.credentials().identity())
+                        : RenewalCall.on(channels.to(options.grpcAddress()), request),
+                request -> leadership.leading()
+                        ? signing.renewOwn(request, tls.credentials().identity())
+                        : byAnotherManager(nodeId, request),
+                root -> {
+                    if (leadership.leading()) {
+                        signing.confirmOwn(root, tls.credentials().identity());
+                    } else {
+                        ConfirmationCall.on(channels.to(options.grpcAddress()), root);
+                    }
+                }, random);
+        standing = new MembershipWatcher(nodeId, state, renewal::want);
+        HttpAuthentication callers = new HttpAuthentication(access);
+        http = new HttpApiServer(new HttpApiServer.Socket(options.socketPath(), options.socketGroup()),
+                options.httpPort().map(port -> new HttpApiServer.Tcp(new InetSocketAddress(options.bindHost(), port),
+                        tls.callersContext())),
+                HttpTimeouts.USUAL,
+                List.of(new ConnectBridge(own, callers, HttpTimeouts.USUAL),
+                        new DockerApiHandler(own, callers, new DockerApi(random), HttpTimeouts.USUAL),
+                        new HealthHandler(this::obstacle), new MetricsHandler("/metrics", () -> metrics),
+                        new MetricsHandler("/metrics/usage", () -> UsageMetrics.ofSums(usage.ofAll().sums())),
+                        new MetricsHandler("/metrics/usage/tasks",
+                                () -> UsageMetrics.ofTasks(usage.ofAll().tasks().toList()))));
+        measure(metrics);
+    }
+
+    /** Its own door does not take a certificate that is not good now, nor do those of others that have none yet. */
+    private CertificateEnroller.Signed byAnotherManager(String nodeId, byte[] request) throws IOException {
+        String why = "no other manager is known";
+        for (String manager : others.get()) {
+            try {
+                return ReissueCall.on(unshown.to(manager), nodeId, request);
+            } catch (UnknownKeyException e) {
+                throw e;
+            } catch (IOException e) {
+                why = manager + ": " + e.getMessage();
+            }
+        }
+        throw new IOException(why);
+    }
+
+    /** Completed, with the reason, when the cluster gives this manager no other certificate for the one that is not good now. */
+    CompletableFuture<String> disowned() {
+        return renewal.disowned();
+    }
+
+    private void measure(Metrics metrics) {
+        HealthMetrics.add(metrics, this::obstacle);
+        RaftMetrics.add(metrics, member);
+        StateMetrics.add(metrics, member.feed()::current);
+        StateMetrics.addDisk(metrics, member);
+        SessionMetrics.add(metrics, dispatcher);
+        metrics.addProcess();
+    }
+
+    private static ReleaseManagerRequest releaseOf(String nodeId, RaftMember member) {
+        return ReleaseManagerRequest.newBuilder()
+                .setClusterId(member.identity().clusterId())
+                .setNodeId(nodeId)
+                .setRaftPeerId(member.peerId())
+                .build();
+    }
+
+    private void renew() {
+        try {
+            renewal.run();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private ServerServiceDefinition forwarding(CallLogger calls, LeaderClient leader, ServerServiceDefinition service) {
+        return ServerInterceptors.interceptForward(service, calls,
+                new LeaderForwarding(leadership, leader, news, pulse, TIMEOUT));
+    }
+
+    void start() throws IOException {
+        member.onLeadership(duties);
+        dispatcher.start();
+        grpc.start();
+        pulse.start();
+        http.start();
+        renewing.start();
+        standing.start();
+        autolock.start();
+    }
+
+    /**
+     * Ends everything in an order that leaves nobody waiting: leadership is handed over first, while the doors still pass requests on to
+     * the next leader; then the doors close, once they have answered what is under way; then the work ends, then Raft. Who calls it a
+     * second time waits until that is done.
+     */
+    synchronized void stop() throws InterruptedException {
+        if (stopping) {
+            return;
+        }
+        log.info("This manager stops");
+        stopping = true;
+        grpc.healthy(false);
+        handOver();
+        standing.close();
+        renewing.interrupt();
+        autolock.close();
+        watches.close();
+        events.close();
+        overview.close();
+        dispatcher.close();
+        http.stop(LAST_CALLS);
+        own.close();
+        grpc.stop(LAST_CALLS);
+        leadership.end();
+        pulse.close();
+        channels.close();
+        unshown.close();
+        member.close();
+    }
+
+    private void handOver() throws InterruptedException {
+        if (member.openTerm().isPresent() && member.voters().size() > 1) {
+            leadership.drain(LAST_COMMITS);
+            long decided = member.feed().current().index();
+            boolean handedOver = member.handOver(HAND_OVER);
+            log.info("Leadership is {}", handedOver ? "handed over" : "left to an election");
+            if (handedOver) {
+                awaitSuccessor(decided);
+            }
+        }
+    }
+
+    /** Until the next leader has decided something: its first commit may need this manager's vote, and ending takes the processor from it. */
+    private void awaitSuccessor(long decided) throws InterruptedException {
+        try {
+            var _ = member.feed().awaitIndex(decided + 1, SUCCESSOR_BEGINS);
+        } catch (TimeoutException e) {
+            log.info("The next leader has decided nothing within {} ms", SUCCESSOR_BEGINS.toMillis());
+        }
+    }
+
+    /** Completed when this manager has left its cluster, so that the process should end. */
+    CompletableFuture<Void> departed() {
+        return departed;
+    }
+
+    /** Whether somebody asked it to leave, by this process, so that it may be about to. */
+    boolean isLeaving() {
+        return leaving;
+    }
+
+    /** Out of the cluster. */
+    private final class WayOut implements LeaveActions {
+
+        @Override
+        public void begin() {
+            leaving = true;
+        }
+
+        @Override
+        public boolean last() {
+            return member.isVoter(member.peerId()) && member.voters().size() == 1;
+        }
+
+        @Override
+        public Optional<String> obstacle() throws InterruptedException {
+            return member.openTerm().isPresent() ? member.removalObstacle(member.peerId()) : Optional.empty();
+        }
+
+        @Override
+        public void handOver() throws InterruptedException {
+            ManagerServer.this.handOver();
+        }
+
+        @Override
+        public void end() {
+            var _ = departed.completeOnTimeout(null, LAST_ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void leaderKnown(boolean known) {
+        grpc.healthy(known && obstacle().isEmpty());
+    }
+
+    /** Why this manager can't serve. */
+    private Optional<String> obstacle() {
+        return new Readiness(stopping, member.isVoter(member.peerId()), pulse.lost(), pulse.leaderlessSince(),
+                member.commitIndex() - member.feed().logIndex()).obstacle();
+    }
+}

@@ -1,0 +1,33 @@
+package dev.mure.manager.planning;
+
+import dev.mure.v1.Node;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * What the message of a node that is down says. It is written once, when the node is declared down: worked out anew from the state's clocks
+ * the wall time of an outage is another one each time.
+ */
+public final class OutageMessage {
+
+    private static final String BEGIN = "agent not heard from since ";
+    private static final String END = ", longer than the grace of ";
+
+    private OutageMessage() {}
+
+    public static String message(Instant since, long graceMillis) {
+        return BEGIN + since + END
+                + Duration.ofMillis(graceMillis).toString().substring(2).toLowerCase(Locale.ROOT);
+    }
+
+    /** Since when it is down; empty if the message is another one. */
+    public static Optional<String> since(Node node) {
+        String message = node.getMessage();
+        int end = message.indexOf(END);
+        return message.startsWith(BEGIN) && end > 0
+                ? Optional.of(message.substring(BEGIN.length(), end))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,70 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.TimeText;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutFailure;
+import dev.mure.v1.Service;
+import dev.mure.v1.SlotProgress;
+
+/** Why a rollout is paused, and what ends that. */
+final class PauseText {
+
+    private final ClusterState state;
+    private final long nowMillis;
+
+    PauseText(ClusterState state, long nowMillis) {
+        this.state = state;
+        this.nowMillis = nowMillis;
+    }
+
+    /** For example {@code paused: web.1 failed on node n1: task: non-zero exit (1): update to a mended image, resume or roll back}. */
+    String why(Rollout rollout) {
+        if (rollout.getCanaryUntilClockMillis() > nowMillis) {
+            return canary(rollout);
+        }
+        return switch (rollout.getPauseCause()) {
+            case PAUSE_CAUSE_FAILURE -> "paused: " + failure(rollout) + ": " + advice(rollout);
+            case PAUSE_CAUSE_NO_PROGRESS -> "paused: no slot got good within the progress deadline of "
+                    + TimeText.of(rollout.getPolicy().getProgressDeadline()) + lastFailure(rollout) + ": "
+                    + advice(rollout);
+            case PAUSE_CAUSE_REQUEST -> "paused by request: resume to go on";
+            case PAUSE_CAUSE_CANARY -> "canary: the first slots are done: promote or resume to go on";
+            case PAUSE_CAUSE_STAGE ->
+                    "stage: " + good(rollout)
+                            + " slots are done: resume to go on to the next, promote to go on to the end";
+            case PAUSE_CAUSE_STEP -> "step: the slots asked for are done: step again or resume to go on";
+            case PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED -> "paused: " + rollout.getMessage();
+        };
+    }
+
+    private static String advice(Rollout rollout) {
+        return RolloutStates.rollback(rollout) ? "update or resume" : "update to a mended image, resume or roll back";
+    }
+
+    private static long good(Rollout rollout) {
+        return rollout.getSlotsList().stream().filter(SlotProgress::getGood).count();
+    }
+
+    private String lastFailure(Rollout rollout) {
+        return rollout.hasFailure() ? " (last: " + failure(rollout) + ")" : "";
+    }
+
+    private String failure(Rollout rollout) {
+        if (!rollout.hasFailure()) {
+            return rollout.getMessage();
+        }
+        RolloutFailure failure = rollout.getFailure();
+        String name = state.service(rollout.getServiceId()).map(Service::getName).orElse("slot");
+        String node = failure.getNodeName().isEmpty() ? "" : " on node " + failure.getNodeName();
+        String error = failure.getError().isEmpty() ? "" : ": " + failure.getError();
+        return name + "." + failure.getSlot() + " failed" + node + error;
+    }
+
+    /** How long it goes on watching its canary. */
+    String canary(Rollout rollout) {
+        return "canary: promoted in " + TimeText.left(rollout.getCanaryUntilClockMillis() - nowMillis)
+                + " if all of it stays good";
+    }
+}

@@ -1,0 +1,127 @@
+package dev.mure.manager.planning.explain;
+
+import com.google.protobuf.Timestamp;
+import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.NodeUnavailability;
+import dev.mure.manager.planning.OutageMessage;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.scheduler.RejectedNode;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.Node;
+import dev.mure.v1.Origin;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Task;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Where a trouble comes from: since when it is there, and of which other ones it is a consequence. */
+final class RootCauses {
+
+    private static final int MOST = 6;
+
+    private final ClusterState state;
+    private final ManagerObservations managers;
+
+    RootCauses(ClusterState state, ManagerObservations managers) {
+        this.state = state;
+        this.managers = managers;
+    }
+
+    /** Empty where the state does not remember. */
+    Optional<Timestamp> since(Cause cause) {
+        return switch (cause) {
+            case Cause.Leaderless _ -> managers.leaderlessSince().map(RootCauses::timestamp);
+            case Cause.SilentManager(var _, Instant since) -> Optional.of(timestamp(since));
+            case Cause.ClosedNode(Node node, var _) -> downSince(node);
+            case Cause.NodeAway(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
+            case Cause.Draining(var _, var tasks) -> tasks.stream()
+                    .flatMap(task -> task.behind().flatMap(this::since).stream())
+                    .min(Timestamps.comparator());
+            case Cause.AvoidedNode(var _, var _, Task failed) -> Optional.of(failed.getStatus().getAt());
+            case Cause.Unplaced(var _, Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
+            case Cause.DataInUse(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
+            case Cause.DataAway(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
+            case Cause.Failed failed -> Optional.of(firstOfRow(failed.task(), failed.inARow()).getStatus().getAt());
+            case Cause.GivenUp(Task task) -> Optional.of(task.getStatus().getAt());
+            case Cause.Slow(Task task) -> Optional.of(task.getStatus().getAt());
+            case Cause.Stopped(var _, var _, Rollout rollout) -> RolloutStates.pausedAt(rollout)
+                    .or(() -> Optional.of(rollout).filter(Rollout::hasCompletedAt).map(Rollout::getCompletedAt));
+            case Cause.Deployment(var _, var _, var rollout) ->
+                    Optional.of(rollout.hasEndedAt() ? rollout.getEndedAt() : rollout.getStartedAt());
+            case Cause.Remains(var service, var _) -> Optional.of(service.getMeta().getUpdatedAt());
+            case Cause.RootOutOfTime _,Cause.Detour _,Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.Nowhere _ ->
+                    Optional.empty();
+        };
+    }
+
+    /** Of so many failures in a row that end with this one, the oldest that is kept. */
+    private Task firstOfRow(Task failed, int inARow) {
+        return inARow < 2
+                ? failed
+                : state.task(failed.getPredecessorId()).map(before -> firstOfRow(before, inARow - 1)).orElse(failed);
+    }
+
+    private static Optional<Timestamp> downSince(Node node) {
+        try {
+            return OutageMessage.since(node).map(Instant::parse).map(RootCauses::timestamp);
+        } catch (DateTimeParseException e) {
+            return Optional.empty(); // The message is an agent's.
+        }
+    }
+
+    private static Timestamp timestamp(Instant time) {
+        return Timestamp.newBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano()).build();
+    }
+
+    List<Origin> of(Cause cause) {
+        Stream<Origin> origins = switch (cause) {
+            case Cause.DataAway(var _, Optional<Node> holder) -> closed(holder.stream());
+            case Cause.NodeAway(Task task) -> closed(state.node(task.getNodeId()).stream());
+            case Cause.Unplaced(var _, var _, var refusing) ->
+                    closed(refusing.stream().filter(node -> node.lasting().isEmpty()).map(RejectedNode::node));
+            case Cause.Nowhere(ProblemKind trouble, var _, var _) when trouble == ProblemKind.NODES_NOT_IN_USE ->
+                    closed(ClusterCapacity.candidates(state).stream());
+            case Cause.Remains(var _, var tasks) -> closed(tasks.stream()
+                    .filter(task -> EffectiveTaskState.lost(state, task))
+                    .flatMap(task -> state.node(task.getNodeId()).stream()));
+            // A successor that waits for a node follows from the drain, not the other way round.
+            case Cause.Draining(var _, var tasks) ->
+                    tasks.stream().flatMap(task -> task.behind().stream()).flatMap(this::failing);
+            default -> Stream.empty();
+        };
+        return origins.distinct().sorted(Comparator.comparing(Origin::getName)).limit(MOST).toList();
+    }
+
+    private static Stream<Origin> closed(Stream<Node> nodes) {
+        return nodes.flatMap(node -> NodeUnavailability.of(node)
+                .map(why -> Origin.newBuilder()
+                        .setSubject(Subject.NODE)
+                        .setId(node.getId())
+                        .setName(node.getName())
+                        .setCause(new Cause.ClosedNode(node, why).trouble().code())
+                        .setWords(why.of(node.getName()))
+                        .build())
+                .stream());
+    }
+
+    private Stream<Origin> failing(Cause cause) {
+        if (!(cause instanceof Cause.Failed failed)) {
+            return Stream.empty();
+        }
+        String name = SlotName.of(state, failed.task());
+        return Stream.of(Origin.newBuilder()
+                .setSubject(Subject.TASK)
+                .setId(failed.task().getId())
+                .setName(name)
+                .setCause(failed.trouble().code())
+                .setWords(name + " does not come to run")
+                .build());
+    }
+}

@@ -1,0 +1,189 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.CompatiblePorts;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.Constraints;
+import dev.mure.spec.Platforms;
+import dev.mure.spec.TimeText;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.Placement;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Why a slot does not run, where the error of the task that stands for it does not say it all. One line each. */
+public final class TaskProblem {
+
+    /** With a task history limit of 1 the task before goes as soon as this one is there. */
+    static final String FORGOTTEN = "why it ended is not known any more: the task history limit is 1";
+
+    private final ClusterState state;
+    private final RemovalFence fence;
+    /** Ids of nodes by service and revision. */
+    private final Map<String, Set<String>> avoided = new HashMap<>();
+
+    public TaskProblem(ClusterState state) {
+        this.state = state;
+        this.fence = new RemovalFence(state);
+    }
+
+    /** Empty if there is nothing to add to the task's own error. */
+    public String of(Task task) {
+        if (TaskStates.wanted(task)) {
+            return EffectiveTaskState.lost(state, task) ? "its node is down" : whyItWaits(task) + whyNobodyCalls(task);
+        }
+        String late = HeldStops.whyLate(state, task);
+        if (!late.isEmpty()) {
+            return late;
+        }
+        String ended = isLastOfItsSlot(task) && !EffectiveTaskState.accomplished(state, task) ? whyItStaysEnded(task) : "";
+        return ended.isEmpty() && FailingNodes.failed(task) && isAvoided(task)
+                ? task.getStatus().getError()
+                        + "; its node is avoided for a while: the service fails there again and again"
+                : ended;
+    }
+
+    private boolean isAvoided(Task task) {
+        return avoided.computeIfAbsent(task.getServiceId() + '/' + task.getRevision(),
+                none -> FailingNodes.of(state, task.getServiceId(), task.getRevision(), state.clockMillis()))
+                .contains(task.getNodeId());
+    }
+
+    /** What there is to say of a task: the addition, or its own error. */
+    public String orError(Task task) {
+        String trouble = of(task);
+        return trouble.isEmpty() ? task.getStatus().getError() : trouble;
+    }
+
+    /** Why a global service has no task at all; empty for others, which were asked for none. */
+    public String withoutNodes(Service service) {
+        if (!service.hasGlobal() || service.getRemoved()) {
+            return "";
+        }
+        List<Node> nodes = ClusterCapacity.candidates(state);
+        List<String> constraints = state.currentRevision(service)
+                .map(revision -> revision.getTask().getPlacement().getConstraintsList().stream().toList())
+                .orElse(List.of());
+        List<String> unmet = constraints.stream()
+                .filter(constraint -> nodes.stream().noneMatch(node -> meets(node, List.of(constraint))))
+                .toList();
+        if (nodes.isEmpty()) {
+            return "no node has an agent";
+        }
+        if (!unmet.isEmpty()) {
+            return "no node meets the constraint " + String.join(", nor ", unmet);
+        }
+        List<Node> met = nodes.stream().filter(node -> meets(node, constraints)).toList();
+        if (met.isEmpty()) {
+            return "no node meets all of the constraints " + String.join(", ", constraints);
+        }
+        Platforms platforms = state.currentRevision(service).map(Platforms::of).orElse(Platforms.ANY);
+        return met.stream().anyMatch(platforms::metBy)
+                ? "no node that could have it takes new tasks"
+                : platforms.unmetBy(met.getFirst()).orElseThrow() + ", the nodes are " + Platforms.ofNodes(met);
+    }
+
+    private static boolean meets(Node node, List<String> constraints) {
+        return Constraints.met(Placement.newBuilder().addAllConstraints(constraints).build(), node);
+    }
+
+    /** What holds it; or how the task before ended, while this one waits for its restart. */
+    private String whyItWaits(Task task) {
+        if (task.getStatus().getState() == TaskState.TASK_STATE_READY && ImportPhases.isHeld(state, task)) {
+            return "starts when 'mure import' has stopped the task of Docker Swarm";
+        }
+        Optional<String> fenced = waitsForData(task);
+        if (fenced.isPresent() && task.getStatus().getError().isEmpty()) {
+            return fenced.get();
+        }
+        boolean waits = task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY;
+        return waits && task.getStatus().getError().isEmpty()
+                ? state.task(task.getPredecessorId()).map(TaskProblem::end).orElse(FORGOTTEN)
+                : "";
+    }
+
+    /** For example {@code waits for its data: db.1 of a removed service is still stopping on volume pg}. */
+    Optional<String> waitsForData(Task task) {
+        return fence.blockerOf(task).map(blocker -> "waits for its data: " + fence.describe(blocker));
+    }
+
+    /** It ran there before its service got published ports. */
+    private String whyNobodyCalls(Task task) {
+        List<IngressPort> ports = state.service(task.getServiceId())
+                .map(service -> service.getEndpoint().getPortsList())
+                .orElse(List.of());
+        Optional<NodeDescription> agent = state.node(task.getNodeId()).map(Node::getDescription);
+        if (ports.isEmpty() || agent.isEmpty() || !TaskStates.running(task)) {
+            return "";
+        }
+        if (agent.get().getTrafficAddress().isEmpty()) {
+            return "gets no connections from published ports: its node runs an older agent";
+        }
+        return CompatiblePorts.of(agent.get(), ports).size() < ports.size()
+                ? "gets no datagrams from published ports: its node runs an older agent"
+                : "";
+    }
+
+    /** Whether a health check decides that it runs. */
+    boolean isChecked(Task task) {
+        return state.revision(task.getServiceId(), task.getRevision())
+                .filter(revision -> revision.getTask().getContainer().getHealth().getTestCount() > 1)
+                .isPresent();
+    }
+
+    static String crashLoop(int restarts) {
+        return "crash loop: " + restarts + " restarts in a row";
+    }
+
+    /** How a task ended by itself; empty if it did not. */
+    static String end(Task task) {
+        return switch (task.getStatus().getState()) {
+            case TASK_STATE_COMPLETE -> "ended with exit code 0";
+            case TASK_STATE_FAILED, TASK_STATE_REJECTED -> task.getStatus().getError();
+            default -> "";
+        };
+    }
+
+    private String whyItStaysEnded(Task task) {
+        boolean byItself = !end(task).isEmpty();
+        String end = (byItself ? end(task) : "its node went down") + "; not started again: ";
+        RestartPolicy policy = EffectiveTaskState.restartPolicy(state, task);
+        if (policy.getCondition() == RestartPolicy.Condition.NONE) {
+            return end + "the restart condition is none";
+        }
+        if (!byItself || policy.getMaxAttempts() == 0) {
+            // What was given up stays so until an update.
+            return end + "its restart policy was another one when it ended";
+        }
+        boolean inWindow = StateTime.millis(policy.getWindow()) > 0;
+        return end + "restart-max-attempts " + policy.getMaxAttempts() + " is used up"
+                + (inWindow ? " within " + TimeText.of(policy.getWindow()) : "");
+    }
+
+    private boolean isLastOfItsSlot(Task task) {
+        if (task.getDesired().getState() != TaskState.TASK_STATE_SHUTDOWN
+                || !(TaskStates.ended(task) || EffectiveTaskState.lost(state, task))) {
+            return false;
+        }
+        Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
+        return slot.wanted().isEmpty() && slot.last().filter(last -> last.getId().equals(task.getId())).isPresent();
+    }
+}

@@ -1,0 +1,110 @@
+package dev.mure.manager.planning.network;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.AddressRange;
+import dev.mure.node.SubnetLayout;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.MachineRange;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The ranges of addresses that a cluster uses, and what is free beside them. */
+public final class AllocatedRanges {
+
+    /**
+     * A range and who has it.
+     *
+     * @param words for people, for example {@code 10.80.4.0/22 (eth0) on h2}
+     */
+    public record Taken(AddressRange range, String words) {}
+
+    /** Whole companies use the addresses that begin with 10, so there are others for them. */
+    private static final List<AddressRange> POOLS =
+            Stream.of("10.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16").map(AllocatedRanges::range).toList();
+    private static final int NETWORK_PREFIX = 18;
+    private static final int MESH_PREFIX = 20;
+    private static final int RESERVED_LARGE_RANGES = 8;
+    private static final List<Taken> NEVER = List.of(new Taken(range("0.0.0.0/8"), "0.0.0.0/8, which leads nowhere"),
+            new Taken(range("127.0.0.0/8"), "127.0.0.0/8, where every machine finds itself"),
+            new Taken(range("169.254.0.0/16"), "169.254.0.0/16, which machines give themselves"),
+            new Taken(range("224.0.0.0/3"), "224.0.0.0/3, which is no single machine's"));
+
+    private final List<Taken> taken;
+
+    private AllocatedRanges(List<Taken> taken) {
+        this.taken = taken;
+    }
+
+    public static AllocatedRanges of(ClusterState state) {
+        List<Taken> taken = new ArrayList<>(NEVER);
+        for (NamedObject network : state.objects(NamedObject.KindCase.NETWORK)) {
+            AddressRange.parse(network.getNetwork().getSubnet())
+                    .ifPresent(range -> taken.add(new Taken(range, range + " of network " + network.getName()
+                            + (network.getSuperseded() ? ", which is removed once its last task has stopped" : ""))));
+        }
+        state.cluster().map(Cluster::getMeshSubnet).flatMap(AddressRange::parse)
+                .ifPresent(range -> taken.add(new Taken(range, range + ", by which nodes reach each other")));
+        state.nodes().forEach(node -> taken.addAll(ofMachine(node)));
+        return new AllocatedRanges(taken);
+    }
+
+    /** Those that a node's machine reaches by itself. A way to everywhere is none: all that is nearer goes before it. */
+    static List<Taken> ofMachine(Node node) {
+        List<Taken> taken = new ArrayList<>();
+        for (MachineRange range : node.getDescription().getNetworks().getRangesList()) {
+            AddressRange.parse(range.getSubnet())
+                    .filter(found -> found.prefix() > 0)
+                    .ifPresent(found -> taken.add(new Taken(found,
+                            found + " (" + range.getInterface() + ") on " + node.getName())));
+        }
+        return taken;
+    }
+
+    /** The same, with one more. */
+    public AllocatedRanges and(AddressRange range, String words) {
+        return new AllocatedRanges(Stream.concat(Stream.of(new Taken(range, words)), taken.stream()).toList());
+    }
+
+    /** Who has addresses of that range. */
+    public Optional<Taken> overlapping(AddressRange range) {
+        return taken.stream().filter(one -> one.range().overlaps(range)).findFirst();
+    }
+
+    /** The first free range for a network. */
+    public Optional<AddressRange> freeForNetwork() {
+        return free(NETWORK_PREFIX).findFirst();
+    }
+
+    /** The first free large range for an attachable network; empty if the last ones are left for smaller networks. */
+    public Optional<AddressRange> freeForAttachable() {
+        List<AddressRange> free = free(SubnetLayout.ATTACHABLE_PREFIX).limit(RESERVED_LARGE_RANGES + 1).toList();
+        return free.size() > RESERVED_LARGE_RANGES ? Optional.of(free.getFirst()) : Optional.empty();
+    }
+
+    private Stream<AddressRange> free(int prefix) {
+        return POOLS.stream().flatMap(pool -> parts(pool, prefix, false)).filter(this::isFree);
+    }
+
+    /** The last free range for the mesh, so that networks stay side by side. */
+    public Optional<AddressRange> freeForMesh() {
+        return POOLS.stream().flatMap(pool -> parts(pool, MESH_PREFIX, true)).filter(this::isFree).findFirst();
+    }
+
+    private boolean isFree(AddressRange range) {
+        return overlapping(range).isEmpty();
+    }
+
+    private static Stream<AddressRange> parts(AddressRange pool, int prefix, boolean fromEnd) {
+        int count = 1 << (prefix - pool.prefix());
+        return IntStream.range(0, count).mapToObj(i -> pool.part(prefix, fromEnd ? count - 1 - i : i));
+    }
+
+    private static AddressRange range(String text) {
+        return AddressRange.parse(text).orElseThrow();
+    }
+}

@@ -1,0 +1,38 @@
+package dev.mure.manager.planning.rollout;
+
+import dev.mure.manager.planning.Eviction;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * In which order slots get their lanes: those that do not run first, then those that must leave their node anyway, then by number; those to
+ * be tried again come last.
+ */
+public final class SlotPriority {
+
+    private SlotPriority() {}
+
+    /** The numbers of the slots that are still to be begun and can be, as things are now. */
+    public static List<Integer> ahead(ClusterState state, Service service, Rollout rollout) {
+        RolloutDraft progress = new RolloutDraft(rollout);
+        return SlotTransition.allOf(state, service)
+                .stream()
+                .filter(move -> move.dirty() && !progress.begun(move.number()))
+                .sorted(of(state, progress))
+                .map(SlotTransition::number)
+                .toList();
+    }
+
+    static Comparator<SlotTransition> of(ClusterState state, RolloutDraft progress) {
+        return Comparator
+                .comparing((SlotTransition move) -> progress.of(move.number())
+                        .filter(slot -> !slot.getFailedTaskId().isEmpty())
+                        .isPresent())
+                .thenComparing(SlotTransition::running)
+                .thenComparing(move -> move.serving().stream().noneMatch(task -> Eviction.due(state, task)))
+                .thenComparingInt(SlotTransition::number);
+    }
+}

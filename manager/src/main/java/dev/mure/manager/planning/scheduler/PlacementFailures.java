@@ -1,0 +1,35 @@
+package dev.mure.manager.planning.scheduler;
+
+import dev.mure.manager.planning.PlacementFailure;
+
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** What kept a task from nodes, one obstacle each, and how that is told: in Docker's words, the most frequent first. */
+public final class PlacementFailures {
+
+    private final Map<PlacementFailure, Integer> nodes = new EnumMap<>(PlacementFailure.class);
+
+    public void add(PlacementFailure obstacle) {
+        nodes.merge(obstacle, 1, Integer::sum);
+    }
+
+    /** For example {@code no suitable node (insufficient resources on 2 nodes; host-mode port already in use on 1 node)}. */
+    public String noSuitableNode() {
+        return nodes.isEmpty() ? "no suitable node" : "no suitable node (" + reasons() + ")";
+    }
+
+    /** The part in brackets; says so if there was no node to ask. */
+    String reasons() {
+        return nodes.isEmpty()
+                ? "no suitable node"
+                : nodes.entrySet()
+                        .stream()
+                        .sorted(Map.Entry.<PlacementFailure, Integer>comparingByValue(Comparator.reverseOrder())
+                                .thenComparing(Map.Entry.comparingByKey()))
+                        .map(entry -> entry.getKey().on(entry.getValue()))
+                        .collect(Collectors.joining("; "));
+    }
+}

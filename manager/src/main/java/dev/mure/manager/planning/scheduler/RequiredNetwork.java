@@ -1,0 +1,76 @@
+package dev.mure.manager.planning.scheduler;
+
+import dev.mure.features.FeatureLevel;
+import dev.mure.features.NewFields;
+import dev.mure.manager.planning.MeshNodes;
+import dev.mure.manager.planning.PlacementFailure;
+import dev.mure.manager.planning.network.NetworkLayouts;
+import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.AddressRange;
+import dev.mure.node.SubnetLayout;
+import dev.mure.v1.MachineRange;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A network that a task is to be in, as nodes are asked for it.
+ *
+ * @param parts absent if the network was removed
+ * @param level the feature level that an agent needs to lay out the network
+ */
+public record RequiredNetwork(String id, String name, Optional<SubnetLayout> parts, boolean attachable, int level) {
+
+    /** Why a node can't take tasks of a network, whatever is free there; the words tell it without the node's name. */
+    public record Hindrance(PlacementFailure obstacle, String words) {}
+
+    /** Those of a spec, by id. */
+    static List<RequiredNetwork> of(ClusterState state, TaskSpec spec) {
+        return TaskNetworks.of(spec).stream().map(id -> of(state, id)).toList();
+    }
+
+    private static RequiredNetwork of(ClusterState state, String id) {
+        Optional<NamedObject> network = TaskNetworks.find(state, id);
+        return new RequiredNetwork(id, network.map(NamedObject::getName).orElse(id),
+                network.map(NamedObject::getNetwork).flatMap(NetworkLayouts::parts),
+                network.filter(found -> found.getNetwork().getAttachable()).isPresent(),
+                network.map(found -> NewFields.in(found.getNetwork()).level()).orElse(FeatureLevel.FIRST));
+    }
+
+    /** Empty if the node has a part of the network's addresses. */
+    public Optional<Hindrance> on(Node node) {
+        if (parts.isEmpty()) {
+            return Optional.of(new Hindrance(PlacementFailure.NETWORK, "network " + name + " was removed"));
+        }
+        if (!MeshNodes.takesPart(node)) {
+            return Optional.of(new Hindrance(PlacementFailure.NETWORK,
+                    "no networks: "
+                            + MeshNodes.trouble(node).orElse("there are more nodes than the mesh has room for")));
+        }
+        if (FeatureLevel.of(node.getDescription().getFeatureLevel()) < level) {
+            return Optional.of(new Hindrance(PlacementFailure.NETWORK, "network " + name + " needs a newer agent"));
+        }
+        if (node.getMeshNumber() > parts.get().nodes()) {
+            return Optional.of(new Hindrance(PlacementFailure.ADDRESS,
+                    "network " + name + " has addresses for " + parts.get().nodes() + " nodes only"));
+        }
+        return overlapping(node, parts.get().range())
+                .map(other -> new Hindrance(PlacementFailure.NETWORK, "network " + name + " overlaps " + other));
+    }
+
+    /** What the machine reaches by itself would be cut off. It may have joined when the network was there already. */
+    private static Optional<String> overlapping(Node node, AddressRange range) {
+        for (MachineRange machine : node.getDescription().getNetworks().getRangesList()) {
+            Optional<AddressRange> other =
+                    AddressRange.parse(machine.getSubnet())
+                            .filter(found -> (found.prefix() > 0 || machine.getInFront()) && found.overlaps(range));
+            if (other.isPresent()) {
+                return Optional.of(other.get() + " (" + machine.getInterface() + ")");
+            }
+        }
+        return Optional.empty();
+    }
+}

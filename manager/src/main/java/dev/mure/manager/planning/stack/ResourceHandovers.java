@@ -1,0 +1,88 @@
+package dev.mure.manager.planning.stack;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.HostPort;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackStep;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What one service of a stack gets that another has now, as when one is renamed or a proxy is put in front: a published port, or the volume of one
+ * that goes. It has to wait for that, whatever the files say: two can't have one port, and must not write one database.
+ */
+public final class ResourceHandovers {
+
+    private final SortedMap<HostPort, String> ports = new TreeMap<>();
+    private final SortedMap<String, List<String>> volumes = new TreeMap<>();
+    private final ClusterState state;
+
+    private ResourceHandovers(ClusterState state) {
+        this.state = state;
+    }
+
+    /** The steps, each with whom it takes over from. */
+    public static List<StackStep> noted(ClusterState state, List<StackStep> steps) {
+        ResourceHandovers handovers = new ResourceHandovers(state);
+        steps.stream().filter(step -> step.getGoes() || step.hasNext()).forEach(handovers::giveUp);
+        return steps.stream()
+                .map(step -> step.toBuilder().addAllTakesOverFrom(handovers.givers(step)).build())
+                .toList();
+    }
+
+    private void giveUp(StackStep step) {
+        ServiceSpec present = present(state, step.getServiceName());
+        SortedSet<HostPort> kept = ports(step.getNext().getSpec());
+        ports(present).stream().filter(port -> !kept.contains(port))
+                .forEach(port -> ports.put(port, step.getServiceName()));
+        if (step.getGoes()) {
+            volumes(present).forEach(
+                    volume -> volumes.computeIfAbsent(volume, _ -> new ArrayList<>()).add(step.getServiceName()));
+        }
+    }
+
+    private List<String> givers(StackStep step) {
+        ServiceSpec next = step.getNext().getSpec();
+        List<String> shared = volumes(present(state, step.getServiceName()));
+        return Stream.concat(
+                ports(next).stream().flatMap(port -> Optional.ofNullable(ports.get(port)).stream()),
+                volumes(next).stream().filter(volume -> !shared.contains(volume))
+                        .flatMap(volume -> volumes.getOrDefault(volume, List.of()).stream()))
+                .distinct()
+                .toList();
+    }
+
+    /** As much of its spec as has ports and volumes. */
+    static ServiceSpec present(ClusterState state, String name) {
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder();
+        Optional<Service> service = state.serviceByName(name);
+        service.map(Service::getEndpoint).ifPresent(spec::setEndpoint);
+        service.flatMap(state::currentRevision).map(Revision::getTask).ifPresent(spec::setTask);
+        return spec.build();
+    }
+
+    static SortedSet<HostPort> ports(ServiceSpec spec) {
+        return Stream.concat(spec.getEndpoint().getPortsList().stream().map(HostPort::of),
+                spec.getTask().getPortsList().stream().map(HostPort::of))
+                .filter(port -> port.number() != 0)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Named ones and folders of nodes, as far as they are written. */
+    private static List<String> volumes(ServiceSpec spec) {
+        return spec.getTask().getContainer().getMountsList().stream()
+                .filter(mount -> !mount.getSource().isEmpty() && !mount.getReadOnly())
+                .map(Mount::getSource)
+                .toList();
+    }
+}

@@ -1,0 +1,142 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Neighbour;
+import dev.mure.v1.NeighbourVolume;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.OrphanTask;
+import dev.mure.v1.Service;
+import dev.mure.v1.SlotKey;
+import dev.mure.v1.Task;
+import dev.mure.v1.VolumeHolder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A machine that was installed anew joins as another node. What the one before left there is the new one's: its containers are ended before
+ * anything starts, and its volumes are found again. Nodes that share a machine and are at work have nothing to fear.
+ */
+public final class PredecessorNodes {
+
+    private PredecessorNodes() {}
+
+    /** Whether it has been away for so short a time that it may be back in a moment. */
+    public static boolean isAway(ClusterState state, String nodeId) {
+        return state.node(nodeId)
+                .filter(node -> node.getSession().getLostClockMillis() != 0
+                        && node.getState() != NodeState.NODE_STATE_DOWN)
+                .isPresent();
+    }
+
+    /** Those whose containers are to be ended: nobody counts on any task of theirs. */
+    public static List<String> over(ClusterState state, List<Neighbour> neighbours) {
+        return neighbours.stream()
+                .map(Neighbour::getNodeId)
+                .filter(node -> isGone(state, node)
+                        && state.tasksOnNode(node).stream().allMatch(TaskStates::ended))
+                .toList();
+    }
+
+    private static boolean isGone(ClusterState state, String nodeId) {
+        return state.nodeRemoved(nodeId)
+                || state.node(nodeId).map(Node::getState).filter(NodeState.NODE_STATE_DOWN::equals).isPresent();
+    }
+
+    /**
+     * What follows from it that a node is where others were.
+     *
+     * @param volumes the names of all that are there
+     */
+    public static List<Mutation> replaced(ClusterState state, String heir, List<Neighbour> neighbours,
+            List<String> volumes) {
+        Map<String, Neighbour> gone = neighbours.stream()
+                .filter(neighbour -> isGone(state, neighbour.getNodeId()))
+                .collect(Collectors.toMap(Neighbour::getNodeId, neighbour -> neighbour, (one, _) -> one,
+                        TreeMap::new));
+        List<Mutation> mutations = new ArrayList<>();
+        for (String node : gone.keySet()) {
+            state.tasksOnNode(node)
+                    .stream()
+                    .filter(task -> !TaskStates.ended(task))
+                    .forEach(task -> mutations.add(orphan(task, heir)));
+        }
+        Set<String> there = new TreeSet<>(volumes);
+        for (String name : there) {
+            Set<SlotKey> users = gone.values()
+                    .stream()
+                    .flatMap(neighbour -> neighbour.getVolumesList().stream())
+                    .filter(volume -> volume.getName().equals(name))
+                    .map(NeighbourVolume::getUser)
+                    .collect(Collectors.toSet());
+            Optional<NamedObject> known = state.objectNamed(NamedObject.KindCase.VOLUME, name);
+            known.or(() -> begin(state, heir, name, users))
+                    .map(volume -> inherited(volume, heir, gone.keySet(), users))
+                    .filter(volume -> !known.equals(Optional.of(volume)))
+                    .ifPresent(volume -> mutations.add(Mutation.newBuilder().setPutObject(volume).build()));
+        }
+        return mutations;
+    }
+
+    private static Mutation orphan(Task task, String heir) {
+        return Mutation.newBuilder()
+                .setOrphanTask(OrphanTask.newBuilder()
+                        .setTaskId(task.getId())
+                        .setError("its machine joined anew as node " + heir))
+                .build();
+    }
+
+    /** The notes went with the node; a service that has the volume tells what it is. */
+    private static Optional<NamedObject> begin(ClusterState state, String heir, String name, Set<SlotKey> users) {
+        return users.stream()
+                .flatMap(user -> state.service(user.getServiceId()).map(service -> task(service, user, heir)).stream())
+                .filter(task -> LocalVolumes.of(state, task).contains(name))
+                .findFirst()
+                .map(task -> VolumeRecords.begin(name, ExpandedSpec.of(state, task)));
+    }
+
+    private static Task task(Service service, SlotKey slot, String node) {
+        return Task.newBuilder()
+                .setServiceId(service.getId())
+                .setRevision(service.getRevision())
+                .setSlot(slot.getSlot())
+                .setNodeId(node)
+                .build();
+    }
+
+    /** A slot that has its data elsewhere by now does not come back for what it left. */
+    private static NamedObject inherited(NamedObject volume, String heir, Set<String> gone, Set<SlotKey> users) {
+        List<VolumeHolder> others = new ArrayList<>();
+        List<VolumeHolder> merged = new ArrayList<>();
+        for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
+            (gone.contains(holder.getNodeId()) || holder.getNodeId().equals(heir) ? merged : others).add(holder);
+        }
+        if (merged.isEmpty() && users.isEmpty()) {
+            return volume;
+        }
+        Set<SlotKey> known = Stream.concat(others.stream(), merged.stream())
+                .flatMap(VolumeRecords::users)
+                .collect(Collectors.toSet());
+        VolumeHolder own = VolumeHolder.newBuilder()
+                .setNodeId(heir)
+                .addAllSlots(VolumeRecords.sorted(Stream.concat(
+                        merged.stream().flatMap(holder -> holder.getSlotsList().stream()),
+                        users.stream().filter(user -> !known.contains(user)))))
+                .addAllStartingSlots(VolumeRecords.sorted(
+                        merged.stream().flatMap(holder -> holder.getStartingSlotsList().stream())))
+                .setDeleting(merged.stream().anyMatch(VolumeHolder::getDeleting))
+                .build();
+        return VolumeRecords.with(volume, Stream.concat(others.stream(), Stream.of(own)).toList());
+    }
+}

@@ -1,0 +1,98 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.template.TaskTemplate;
+import dev.mure.v1.Label;
+import dev.mure.v1.Mount;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.TaskSpec;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A volume keeps the options that it was made with: engines pass over others without a word. What is known of a volume that is in use, or has
+ * data, speaks against them; of all else the node's agent tells.
+ */
+public final class VolumeOptionConflicts {
+
+    private VolumeOptionConflicts() {}
+
+    /**
+     * Why a spec would not get what it asks for; empty if nothing is known against it.
+     *
+     * @param before
+     *            what it takes the place of: that is as good as it was
+     */
+    public static Optional<String> conflict(ClusterState state, TaskSpec before, TaskSpec after) {
+        Set<Mount> known = LocalVolumes.named(before).map(VolumeOptionConflicts::volumeOf).collect(Collectors.toSet());
+        return LocalVolumes.named(after)
+                .filter(mount -> !known.contains(volumeOf(mount)) && isPlain(mount))
+                .flatMap(mount -> conflict(state, mount).stream())
+                .findFirst();
+    }
+
+    private static Optional<String> conflict(ClusterState state, Mount mount) {
+        Map<String, String> wanted = options(mount);
+        Set<Map<String, String>> there = wanted.isEmpty() ? Set.of() : there(state, mount.getSource());
+        return there.isEmpty() || there.contains(wanted)
+                ? Optional.empty()
+                : Optional.of("volume " + mount.getSource() + " is there with "
+                        + without(there.iterator().next(), wanted) + ", not "
+                        + without(wanted, there.iterator().next()) + ": give the new one another name");
+    }
+
+    private static String without(Map<String, String> options, Map<String, String> others) {
+        String rest = options.entrySet()
+                .stream()
+                .filter(option -> !others.entrySet().contains(option))
+                .map(option -> option.getKey() + "=" + option.getValue())
+                .collect(Collectors.joining(", "));
+        return rest.isEmpty() ? "no more options" : rest;
+    }
+
+    /** Those that the volume is known to have. One that was made by hand has some that nobody said here. */
+    private static Set<Map<String, String>> there(ClusterState state, String volume) {
+        Stream<Map<String, String>> noted = state.objectNamed(NamedObject.KindCase.VOLUME, volume)
+                .stream()
+                .map(object -> map(object.getVolume().getOptionsList()));
+        Stream<Map<String, String>> used = state.services()
+                .stream()
+                .flatMap(service -> state.tasksOfService(service.getId()).stream())
+                .filter(TaskStates::running)
+                .flatMap(task -> LocalVolumes.named(ExpandedSpec.of(state, task)))
+                .filter(mount -> mount.getSource().equals(volume))
+                .map(VolumeOptionConflicts::options);
+        return Stream.concat(noted, used).filter(options -> !options.isEmpty()).collect(Collectors.toCollection(
+                HashSet::new));
+    }
+
+    /** What differs from task to task is left to the agents. */
+    private static boolean isPlain(Mount mount) {
+        return !TaskTemplate.isValue(mount.getSource())
+                && options(mount).values().stream().noneMatch(TaskTemplate::isValue);
+    }
+
+    private static Mount volumeOf(Mount mount) {
+        Mount.Builder volume = Mount.newBuilder().setSource(mount.getSource());
+        volume.getVolumeOptionsBuilder().setDriverConfig(mount.getVolumeOptions().getDriverConfig());
+        return volume.build();
+    }
+
+    private static Map<String, String> options(Mount mount) {
+        return map(mount.getVolumeOptions().getDriverConfig().getOptionsList());
+    }
+
+    private static Map<String, String> map(List<Label> options) {
+        Map<String, String> map = new TreeMap<>();
+        options.forEach(option -> map.put(option.getKey(), option.getValue()));
+        return map;
+    }
+}

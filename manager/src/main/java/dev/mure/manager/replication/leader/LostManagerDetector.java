@@ -1,0 +1,78 @@
+package dev.mure.manager.replication.leader;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.LoseSession;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A manager that is gone can't say that it lost its agents, so the leader says it: sessions held by a manager that Raft has not heard
+ * from are reported lost. Their nodes then have the usual grace to come back through another manager.
+ */
+public final class LostManagerDetector extends LeaderTask {
+
+    private static final Logger log = LoggerFactory.getLogger(LostManagerDetector.class);
+
+    private final Decisions decisions;
+    private final Supplier<? extends Collection<String>> reachablePeers;
+
+    /**
+     * A watch; {@link #start} sets it going.
+     *
+     * @param reachablePeers Raft ids of the managers heard from lately, this one included
+     * @param period how often it looks
+     */
+    public LostManagerDetector(long term, Decisions decisions, Supplier<? extends Collection<String>> reachablePeers,
+            Duration period) {
+        super("silent-managers-" + term, period);
+        this.decisions = decisions;
+        this.reachablePeers = reachablePeers;
+    }
+
+    @Override
+    protected void look() throws InterruptedException {
+        try {
+            int lost = decisions.commit(loseSessionsOfAllBut(Set.copyOf(reachablePeers.get())), period());
+            if (lost > 0) {
+                log.info("Reported {} sessions of silent managers lost", lost);
+            }
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
+            log.debug("Could not look for silent managers, trying again: {}", e.getMessage());
+        }
+    }
+
+    /** Decides that the held sessions of all other managers are lost; answers how many. */
+    static Decision<Integer> loseSessionsOfAllBut(Set<String> reachablePeers) {
+        return (pending, now) -> {
+            List<Mutation> lost = pending.nodes().stream()
+                    .filter(LostManagerDetector::hasHeldSession)
+                    .filter(node -> silent(pending, node.getSession().getManagerId(), reachablePeers))
+                    .map(node -> Mutation.newBuilder()
+                            .setLoseSession(LoseSession.newBuilder()
+                                    .setNodeId(node.getId())
+                                    .setSessionId(node.getSession().getId()))
+                            .build())
+                    .toList();
+            return new DecisionResult<>(lost, Optional.empty(), lost.size());
+        };
+    }
+
+    private static boolean hasHeldSession(Node node) {
+        return node.hasSession() && node.getSession().getLostClockMillis() == 0;
+    }
+
+    private static boolean silent(ClusterState state, String managerId, Set<String> reachablePeers) {
+        return state.node(managerId)
+                .filter(Node::hasManager)
+                .filter(manager -> reachablePeers.contains(manager.getManager().getRaftPeerId()))
+                .isEmpty();
+    }
+}

@@ -1,0 +1,62 @@
+package dev.mure.manager.replication.leader;
+
+import dev.mure.manager.replication.raft.CommitOutcome;
+import dev.mure.manager.state.store.TransactionResult;
+import dev.mure.v1.Batch;
+import dev.mure.v1.Transaction;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The next log entry while it fills: transactions, and who is to be answered once they are committed. */
+final class PendingEntry {
+
+    private final Batch.Builder batch;
+    private final List<Runnable> answers = new ArrayList<>();
+    private int bytes;
+
+    PendingEntry(long term) {
+        batch = Batch.newBuilder().setTerm(term);
+    }
+
+    /**
+     * Appends a transaction.
+     *
+     * @param featureLevel of the cluster after it
+     */
+    void add(Transaction transaction, int featureLevel) {
+        batch.addTransactions(transaction).setFeatureLevel(featureLevel);
+        bytes += transaction.getSerializedSize();
+    }
+
+    /** Runs it after the commit. */
+    void afterCommit(Runnable answer) {
+        answers.add(answer);
+    }
+
+    boolean isEmpty() {
+        return batch.getTransactionsCount() == 0;
+    }
+
+    boolean hasRoomFor(Transaction transaction, int mostTransactions, int mostBytes) {
+        return batch.getTransactionsCount() < mostTransactions && bytes + transaction.getSerializedSize() <= mostBytes;
+    }
+
+    Batch batch() {
+        return batch.build();
+    }
+
+    /**
+     * Answers everybody.
+     *
+     * @throws IllegalStateException if the log did something else than was foreseen: a transaction that was decided on the pending
+     *         state was rejected, so the pending state is wrong
+     */
+    void committed(CommitOutcome.Applied outcome) {
+        for (TransactionResult result : outcome.results()) {
+            if (result instanceof TransactionResult.Rejected rejected) {
+                throw new IllegalStateException("a decided transaction was rejected: " + rejected.reason());
+            }
+        }
+        answers.forEach(Runnable::run);
+    }
+}

@@ -1,0 +1,71 @@
+package dev.mure.manager.replication.leader;
+
+import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.RouteConvergence;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.SettledRoutes;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets tasks be stopped when no node passes connections on to them any more, and their shutdown delay is over. Only the leader is
+ * told what nodes confirm, so this is no planner.
+ */
+public final class StopReleaser extends LeaderTask {
+
+    private static final Logger log = LoggerFactory.getLogger(StopReleaser.class);
+
+    private static final Duration COMMIT = Duration.ofSeconds(1);
+
+    private final Decisions decisions;
+    private final Supplier<ClusterState> state;
+    private final LongSupplier stateClock;
+    private final RouteAcks taken;
+    private final Rest rest;
+    private final RouteConvergence settlement = new RouteConvergence();
+
+    /**
+     * A release; {@link #start} sets it going.
+     *
+     * @param state applied here
+     * @param stateClock in milliseconds
+     * @param period how often it looks
+     */
+    public StopReleaser(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
+            RouteAcks taken, Duration period, Rest rest) {
+        super("stop-release-" + term, period);
+        this.decisions = decisions;
+        this.state = state;
+        this.stateClock = stateClock;
+        this.taken = taken;
+        this.rest = rest;
+    }
+
+    @Override
+    protected void look() throws InterruptedException {
+        ClusterState now = state.get();
+        Optional<SettledRoutes> settled = settlement.look(now, taken::by, stateClock.getAsLong());
+        if (!HeldStops.needRelease(now)) {
+            rest.awaitAfter(now);
+        }
+        if (settled.isEmpty()) {
+            return;
+        }
+        taken.forgetRemovedNodes(now);
+        try {
+            boolean _ = decisions.commit((pending, clock) -> new DecisionResult<>(
+                    List.of(RouteConvergence.mutation(pending, settled.get(), clock)), Optional.empty(), true), COMMIT);
+            if (settled.get().getAwaitedNodeIdsCount() > 0) {
+                log.info("Tasks that are to stop wait for nodes that still pass connections on to them: {}",
+                        String.join(", ", settled.get().getAwaitedNodeIdsList()));
+            }
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
+            log.debug("Could not let stops go on, trying again: {}", e.getMessage());
+        }
+    }
+}

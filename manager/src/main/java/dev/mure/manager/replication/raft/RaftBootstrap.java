@@ -1,0 +1,161 @@
+package dev.mure.manager.replication.raft;
+
+import dev.mure.manager.replication.raft.disk.LogDamagedException;
+import dev.mure.manager.replication.raft.disk.RaftIdentity;
+import dev.mure.manager.replication.raft.disk.RaftSettings;
+import dev.mure.manager.replication.raft.disk.RaftStartException;
+import dev.mure.manager.replication.raft.disk.SnapshotDamagedException;
+import dev.mure.manager.replication.raft.disk.VoteFile;
+import dev.mure.manager.replication.raft.disk.VotersFile;
+import dev.mure.manager.replication.raft.mends.PeerTls;
+import dev.mure.manager.replication.vault.DataKeys;
+import java.io.IOException;
+import java.net.BindException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeoutException;
+import org.apache.ratis.io.CorruptedFileException;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.exceptions.ChecksumException;
+
+/** The ways in which a member begins: in an empty folder, alone or to join others, and with what it had before. */
+public final class RaftBootstrap {
+
+    private static final Duration FIRST_TERM_TIMEOUT = Duration.ofSeconds(30);
+
+    private RaftBootstrap() {}
+
+    /**
+     * Makes a cluster of one member. Returns when it leads.
+     *
+     * @throws RaftStartException if the folder belongs to a cluster already, or the member can't start
+     */
+    public static RaftMember initialise(RaftSettings settings, PeerTls tls, DataKeys keys, String clusterId,
+            String nodeId) throws RaftStartException, InterruptedException {
+        return initialise(settings, clusterId, nodeId, RaftEnvironment.real(tls, keys));
+    }
+
+    /**
+     * Makes a member that knows nobody yet and waits to be admitted by the leader ({@link RaftMember#admit} there, {@link
+     * RaftMember#awaitAdmission} here). Returns when it listens.
+     *
+     * @param keys those of the cluster must be in it before it is admitted
+     * @throws RaftStartException if the folder belongs to a cluster already, or the member can't start
+     */
+    public static RaftMember join(RaftSettings settings, PeerTls tls, DataKeys keys, String clusterId, UUID groupId,
+            String nodeId) throws RaftStartException {
+        return join(settings, clusterId, groupId, nodeId, RaftEnvironment.real(tls, keys));
+    }
+
+    /**
+     * Goes on with what is in the data folder. Returns when it listens; the state is that of the newest snapshot, and a moment later what this
+     * member had applied.
+     *
+     * @throws RaftStartException if the folder belongs to no cluster, something in it is missing or damaged, or the member can't
+     *         start
+     */
+    public static RaftMember restart(RaftSettings settings, PeerTls tls, DataKeys keys) throws RaftStartException {
+        return restart(settings, RaftEnvironment.real(tls, keys));
+    }
+
+    static RaftMember initialise(RaftSettings settings, String clusterId, String nodeId, RaftEnvironment environment)
+            throws RaftStartException, InterruptedException {
+        RaftIdentity identity = RaftIdentity.fresh(clusterId, UUID.randomUUID(), nodeId);
+        RaftPeer self = RaftPeer.newBuilder().setId(identity.peerId()).setAddress(settings.advertisedAddress()).build();
+        RaftMember member = begin(settings, identity, List.of(self), environment);
+        try {
+            // Only the first entry of the log says who the members are.
+            member.feed().awaitLog(0, FIRST_TERM_TIMEOUT);
+            identity.commit(settings);
+            return member;
+        } catch (IOException | TimeoutException e) {
+            member.close();
+            throw new RaftStartException("the cluster can't be made in " + settings.dataDir() + ": " + e.getMessage(),
+                    e);
+        }
+    }
+
+    static RaftMember join(RaftSettings settings, String clusterId, UUID groupId, String nodeId,
+            RaftEnvironment environment)
+            throws RaftStartException {
+        RaftIdentity identity = RaftIdentity.fresh(clusterId, groupId, nodeId);
+        RaftMember member = begin(settings, identity, List.of(), environment);
+        try {
+            identity.commit(settings);
+            return member;
+        } catch (IOException e) {
+            member.close();
+            throw new RaftStartException("can't write to " + settings.dataDir() + ": " + e.getMessage(), e);
+        }
+    }
+
+    static RaftMember restart(RaftSettings settings, RaftEnvironment environment) throws RaftStartException {
+        RaftIdentity identity = RaftIdentity.load(settings)
+                .orElseThrow(() -> new RaftStartException(settings.dataDir() + " belongs to no cluster yet"));
+        List<RaftPeer> members;
+        try {
+            VoteFile.requireTerm(identity.groupDir(settings).resolve("current"), 0);
+            VotersFile.repair(settings, identity);
+            // Ratis falls back to them for a moment with each snapshot that it is sent. With none, an election just then would close it.
+            members = VotersFile.members(settings, identity);
+        } catch (IOException e) {
+            throw explained(settings, e);
+        }
+        return start(settings, identity, members, environment);
+    }
+
+    private static RaftMember begin(RaftSettings settings, RaftIdentity identity, List<RaftPeer> firstMembers,
+            RaftEnvironment environment) throws RaftStartException {
+        Optional<RaftIdentity> before = RaftIdentity.load(settings);
+        if (before.isPresent()) {
+            throw new RaftStartException(
+                    settings.dataDir() + " belongs to cluster " + before.get().clusterId() + " already");
+        }
+        try {
+            RaftIdentity.begin(settings);
+        } catch (IOException e) {
+            throw new RaftStartException("can't write to " + settings.dataDir() + ": " + e.getMessage(), e);
+        }
+        return start(settings, identity, firstMembers, environment);
+    }
+
+    private static RaftMember start(RaftSettings settings, RaftIdentity identity, List<RaftPeer> firstMembers,
+            RaftEnvironment environment) throws RaftStartException {
+        try {
+            RaftMember member = new RaftMember(settings, identity, firstMembers, environment);
+            member.start();
+            return member;
+        } catch (IOException e) {
+            throw explained(settings, e);
+        }
+    }
+
+    /** A failure in words that say what to do. */
+    private static RaftStartException explained(RaftSettings settings, Throwable failure) {
+        Throwable root = failure;
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            String text = String.valueOf(cause.getMessage());
+            if (cause instanceof BindException || text.startsWith("bind(")) {
+                return new RaftStartException("can't listen on port " + settings.port() + ": " + text, failure);
+            }
+            if (text.contains("already locked")) {
+                return new RaftStartException(settings.raftDir() + " is in use by another process", failure);
+            }
+            if (cause instanceof LogDamagedException || cause instanceof ChecksumException
+                    || cause instanceof CorruptedFileException) {
+                return new RaftStartException("the log in " + settings.raftDir() + " is damaged (" + text
+                        + "): nothing was cut off, for it may hold what was acknowledged; bring the file back, or remove this"
+                        + " node on another manager, empty " + settings.dataDir() + " and join as a new manager",
+                        failure);
+            }
+            if (cause instanceof SnapshotDamagedException) {
+                return new RaftStartException(text + "; bring the file back, or empty " + settings.dataDir()
+                        + " and join as a new manager", failure);
+            }
+            root = cause;
+        }
+        return new RaftStartException("the log in " + settings.raftDir() + " can't be opened: " + root, failure);
+    }
+}

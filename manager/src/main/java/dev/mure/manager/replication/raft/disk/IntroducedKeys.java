@@ -1,0 +1,32 @@
+package dev.mure.manager.replication.raft.disk;
+
+import dev.mure.manager.replication.vault.DataKey;
+import dev.mure.manager.state.store.TransactionResult;
+import dev.mure.v1.Batch;
+import dev.mure.v1.BeginDataKey;
+import dev.mure.v1.Mutation;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The data keys that begin with an entry. */
+public final class IntroducedKeys {
+
+    private IntroducedKeys() {}
+
+    /** Those of the mutations that took place. */
+    public static List<DataKey> of(Batch batch, List<TransactionResult> results) {
+        List<DataKey> begun = new ArrayList<>();
+        for (int i = 0; i < results.size(); i++) {
+            if (results.get(i) instanceof TransactionResult.Applied(long index, List<Integer> skipped)) {
+                List<Mutation> mutations = batch.getTransactions(i).getMutationsList();
+                for (int at = 0; at < mutations.size(); at++) {
+                    if (mutations.get(at).hasBeginDataKey() && !skipped.contains(at)) {
+                        BeginDataKey key = mutations.get(at).getBeginDataKey();
+                        begun.add(DataKey.of(key.getId(), key.getKey().toByteArray()));
+                    }
+                }
+            }
+        }
+        return begun;
+    }
+}

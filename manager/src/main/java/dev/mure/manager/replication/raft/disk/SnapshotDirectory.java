@@ -1,0 +1,236 @@
+package dev.mure.manager.replication.raft.disk;
+
+import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.state.store.ClusterState;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.ratis.io.MD5Hash;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
+import org.apache.ratis.statemachine.StateMachineStorage;
+import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
+import org.apache.ratis.util.MD5FileUtil;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The snapshots on disk: {@code sm/snapshot.TERM_INDEX}, each with its {@code .md5}. A snapshot is written first and only later
+ * adopted, on the applying thread; Ratis sees adopted ones alone. Nothing else may lie in that folder: when another member's
+ * snapshot comes in, Ratis replaces the folder as a whole.
+ */
+public final class SnapshotDirectory implements StateMachineStorage {
+
+    private static final Logger log = LoggerFactory.getLogger(SnapshotDirectory.class);
+    private static final Pattern NAME = Pattern.compile("snapshot\\.(\\d+)_(\\d+)");
+    private static final Comparator<TermIndex> BY_INDEX = Comparator.comparingLong(TermIndex::getIndex);
+
+    /** A snapshot with its place. */
+    public record Found(TermIndex position, Path file) {}
+
+    private final int retained;
+    private final DataKeys keys;
+    private volatile @Nullable Path directory;
+    private volatile @Nullable SingleFileSnapshotInfo adopted;
+
+    /** Raised when the folder is about to be replaced: what is being written for the old one is not published. */
+    private int generation;
+    private @Nullable SingleFileSnapshotInfo written;
+
+    /**
+     * A folder that is not open yet.
+     *
+     * @param retained files that stay
+     * @param keys with which snapshots are written and read
+     */
+    public SnapshotDirectory(int retained, DataKeys keys) {
+        this.retained = retained;
+        this.keys = keys;
+    }
+
+    /** Called before the log is opened, with nothing else running. */
+    @Override
+    public void init(RaftStorage storage) throws IOException {
+        SnapshotSwapRepair.repair(storage.getStorageDir().getRoot().toPath());
+        directory = storage.getStorageDir().getStateMachineDir().toPath();
+    }
+
+    /** Adopts the newest snapshot on disk, and removes what was not completed. */
+    public synchronized Optional<Found> rescan() throws IOException {
+        Optional<Found> newest = Optional.empty();
+        for (Path path : DurableFiles.list(dir())) {
+            Optional<TermIndex> position = position(path);
+            if (position.isEmpty() ? path.toString().endsWith(".tmp") : isUnfinished(path)) {
+                Files.delete(path);
+            } else if (position.isPresent()) {
+                Found found = new Found(position.get(), path);
+                newest = Stream.concat(newest.stream(), Stream.of(found))
+                        .max(Comparator.comparing(Found::position, BY_INDEX));
+            }
+        }
+        written = null;
+        adopted = newest.isPresent() ? info(newest.get(), digest(newest.get().file())) : null;
+        return newest;
+    }
+
+    private static boolean isUnfinished(Path snapshot) throws IOException {
+        return !Files.exists(md5File(snapshot)) && !SnapshotFile.isWhole(snapshot);
+    }
+
+    /** What lies beside a snapshot is only there for Ratis, which gives it to other members; a wrong one would keep them from taking it. */
+    private static MD5Hash digest(Path snapshot) throws IOException {
+        MD5Hash digest = MD5FileUtil.computeMd5ForFile(snapshot.toFile());
+        String beside =
+                Files.exists(md5File(snapshot)) ? Files.readString(md5File(snapshot), StandardCharsets.ISO_8859_1) : "";
+        if (!beside.startsWith(digest + " ") && SnapshotFile.isWhole(snapshot)) {
+            log.warn("{} is missing or damaged and is made anew", md5File(snapshot));
+            MD5FileUtil.saveMD5File(snapshot.toFile(), digest);
+        }
+        return digest;
+    }
+
+    /**
+     * Writes a snapshot. It counts once it is adopted.
+     *
+     * @return whether it was published: not if the folder was replaced meanwhile
+     */
+    public boolean write(ClusterState state, TermIndex position) throws IOException {
+        int begun = generation();
+        Found target = new Found(position, dir().resolve("snapshot." + position.getTerm() + "_" + position.getIndex()));
+        Path temporary = target.file().resolveSibling(target.file().getFileName() + ".tmp");
+        MD5Hash md5 = SnapshotFile.write(temporary, state, position, keys);
+        return publish(begun, temporary, target, md5);
+    }
+
+    /** The state in a snapshot. */
+    public ClusterState read(Found snapshot) throws IOException {
+        return SnapshotFile.read(snapshot.file(), snapshot.position(), keys);
+    }
+
+    private synchronized boolean publish(int begun, Path temporary, Found target, MD5Hash md5) throws IOException {
+        if (generation != begun) {
+            Files.deleteIfExists(temporary);
+            return false;
+        }
+        DurableFiles.publish(temporary, target.file());
+        MD5FileUtil.saveMD5File(target.file().toFile(), md5);
+        DurableFiles.force(dir());
+        written = info(target, md5);
+        return true;
+    }
+
+    private synchronized int generation() {
+        return generation;
+    }
+
+    /** The folder is about to be replaced. Waits for a publication that is under way. */
+    public synchronized void suspend() {
+        generation++;
+    }
+
+    /** Makes the newest written snapshot the one that Ratis sees. Applying thread only. */
+    public synchronized Optional<TermIndex> adopt() {
+        SingleFileSnapshotInfo next = written;
+        if (next != null) {
+            adopted = next;
+            written = null;
+        }
+        return Optional.ofNullable(adopted).map(SnapshotInfo::getTermIndex);
+    }
+
+    @Override
+    public @Nullable SnapshotInfo getLatestSnapshot() {
+        return adopted;
+    }
+
+    /** The newest snapshot that counts. */
+    public Optional<Found> newest() {
+        return Optional.ofNullable(adopted).map(info -> new Found(info.getTermIndex(), info.getFile().getPath()));
+    }
+
+    /** Size of the newest snapshot that counts; 0 without one. */
+    public long newestBytes() {
+        return newest().map(found -> found.file().toFile().length()).orElse(0L);
+    }
+
+    /** Keeps the newest files; never removes the adopted one. */
+    @Override
+    public synchronized void cleanupOldSnapshots(SnapshotRetentionPolicy policy) throws IOException {
+        SingleFileSnapshotInfo newest = adopted;
+        if (newest == null) {
+            return;
+        }
+        List<Path> old = DurableFiles.list(dir()).stream()
+                .filter(path -> position(path).filter(at -> at.getIndex() <= newest.getIndex()).isPresent())
+                .sorted(Comparator.comparing((Path path) -> position(path).orElseThrow(), BY_INDEX).reversed())
+                .skip(retained)
+                .toList();
+        for (Path path : old) {
+            log.debug("Deleting {}", path);
+            Files.deleteIfExists(path);
+            Files.deleteIfExists(md5File(path));
+        }
+    }
+
+    @Override
+    public void format() {
+        // Nothing to prepare.
+    }
+
+    private Path dir() {
+        Path dir = directory;
+        if (dir == null) {
+            throw new IllegalStateException("not initialised");
+        }
+        return dir;
+    }
+
+    private static SingleFileSnapshotInfo info(Found found, MD5Hash md5) {
+        return new SingleFileSnapshotInfo(new FileInfo(found.file(), md5), found.position());
+    }
+
+    private static Path md5File(Path file) {
+        File beside = MD5FileUtil.getDigestFileForFile(file.toFile());
+        return beside.toPath();
+    }
+
+    /**
+     * Where the snapshot ends that has arrived whole, and is to take the place of this folder. Removes those of which only a part ever came.
+     *
+     * @param arrivals a folder with one for each snapshot that the leader began to send
+     */
+    public static Optional<TermIndex> arrived(Path arrivals) throws IOException {
+        Optional<TermIndex> whole = Optional.empty();
+        for (Path arrival : DurableFiles.list(arrivals)) {
+            Optional<TermIndex> end = DurableFiles.list(arrival).stream()
+                    .filter(file -> Files.exists(md5File(file)))
+                    .flatMap(file -> position(file).stream())
+                    .findFirst();
+            if (end.isEmpty()) {
+                DurableFiles.deleteTree(arrival);
+            }
+            whole = whole.or(() -> end);
+        }
+        return whole;
+    }
+
+    /** What the name of a snapshot says; empty for any other file. */
+    public static Optional<TermIndex> position(Path path) {
+        Matcher matcher = NAME.matcher(String.valueOf(path.getFileName()));
+        return matcher.matches()
+                ? Optional.of(TermIndex.valueOf(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2))))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,167 @@
+package dev.mure.manager.state.events;
+
+import dev.mure.docker.DockerText;
+import dev.mure.docker.NodeDocument;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.Event;
+import dev.mure.v1.Label;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Node;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * In what two states differ for users. Nothing of single tasks, of which there are too many; nor what Mure notes for itself.
+ *
+ * @param author who made the one into the other; empty if nobody asked for it
+ */
+record EventDeriver(ClusterState before, ClusterState after, String author) {
+
+    private static final int MARKED_NETWORKS_SINCE_LEVEL = 10;
+    private static final String CREATE = "create";
+    private static final String UPDATE = "update";
+    private static final String REMOVE = "remove";
+
+    /** @param delta where they may differ */
+    List<Event> in(StateDelta delta) {
+        List<Event> events = new ArrayList<>();
+        delta.objects().forEach(id -> ofObject(id).ifPresent(events::add));
+        delta.nodes().forEach(id -> ofNode(id).ifPresent(events::add));
+        delta.services().forEach(id -> ofService(id).ifPresent(events::add));
+        return events;
+    }
+
+    private Optional<Event> ofService(String id) {
+        Optional<Service> old = before.service(id).filter(service -> !service.getRemoved());
+        Optional<Service> now = after.service(id).filter(service -> !service.getRemoved());
+        if (old.isEmpty() || now.isEmpty()) {
+            return comingOrGoing("service", id, old.map(Service::getName), now.map(Service::getName));
+        }
+        RolloutState oldState =
+                before.rollout(id).map(Rollout::getState).orElse(RolloutState.ROLLOUT_STATE_UNSPECIFIED);
+        Optional<Rollout> rollout = after.rollout(id).filter(present -> present.getState() != oldState);
+        if (old.get().getSpecVersion() == now.get().getSpecVersion() && rollout.isEmpty()) {
+            return Optional.empty();
+        }
+        Map<String, String> attributes = named(now.get().getName());
+        change(attributes, "image", image(before, old.get()), image(after, now.get()));
+        if (old.get().hasReplicated() && now.get().hasReplicated()) {
+            change(attributes, "replicas", Integer.toUnsignedString(old.get().getReplicated().getReplicas()),
+                    Integer.toUnsignedString(now.get().getReplicated().getReplicas()));
+        }
+        rollout.ifPresent(present -> {
+            if (oldState != RolloutState.ROLLOUT_STATE_UNSPECIFIED) {
+                attributes.put("updatestate.old", DockerText.of(oldState));
+            }
+            attributes.put("updatestate.new", DockerText.of(present.getState()));
+            explain(attributes, present);
+        });
+        return Optional.of(event("service", UPDATE, id, attributes));
+    }
+
+    private static String image(ClusterState state, Service service) {
+        return state.currentRevision(service).map(Revision::getTask).map(task -> task.getContainer().getImage())
+                .orElse("");
+    }
+
+    /** Why a rollout stopped or goes back. */
+    private static void explain(Map<String, String> attributes, Rollout rollout) {
+        switch (rollout.getState()) {
+            case ROLLOUT_STATE_PAUSED, ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED -> {
+                attributes.put("updatestate.message", rollout.getMessage());
+                String error = rollout.getFailure().getError();
+                if (!error.isEmpty()) {
+                    attributes.put("updatestate.error", error);
+                }
+            }
+            case ROLLOUT_STATE_UNSPECIFIED, ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_COMPLETED,
+                    ROLLOUT_STATE_ROLLBACK_COMPLETED, UNRECOGNIZED -> {
+            }
+        }
+    }
+
+    private Optional<Event> ofNode(String id) {
+        Optional<Node> old = before.node(id);
+        Optional<Node> now = after.node(id);
+        if (old.isEmpty() || now.isEmpty()) {
+            return comingOrGoing("node", id, old.map(Node::getName), now.map(Node::getName));
+        }
+        Map<String, String> attributes = named(now.get().getName());
+        change(attributes, "availability", DockerText.of(old.get().getAvailability()),
+                DockerText.of(now.get().getAvailability()));
+        change(attributes, "role", role(old.get()), role(now.get()));
+        change(attributes, "state", DockerText.of(old.get().getState()), DockerText.of(now.get().getState()));
+        boolean asked = old.get().getSpecVersion() != now.get().getSpecVersion();
+        return asked || attributes.size() > 1
+                ? Optional.of(event("node", UPDATE, id, attributes))
+                : Optional.empty();
+    }
+
+    private static String role(Node node) {
+        return NodeDocument.isManager(node) ? "manager" : "worker";
+    }
+
+    /** Another version of a secret or config is an update of that name; what becomes of the older ones is none. */
+    private Optional<Event> ofObject(String id) {
+        Optional<NamedObject> old = before.object(id).filter(object -> !object.getSuperseded());
+        Optional<NamedObject> now = after.object(id).filter(object -> !object.getSuperseded());
+        String type = now.or(() -> old).map(NamedObject::getKindCase).map(EventDeriver::type).orElse("");
+        // All managers must derive the same events, and older ones see none in a network that is marked as removed.
+        boolean removedNetwork = old.filter(NamedObject::hasNetwork).isPresent()
+                && after.featureLevel() >= MARKED_NETWORKS_SINCE_LEVEL;
+        if (type.isEmpty() || (now.isEmpty() && after.object(id).isPresent() && !removedNetwork)) {
+            return Optional.empty();
+        }
+        boolean known = now.isPresent() && before.objectNamed(now.get().getKindCase(), now.get().getName()).isPresent();
+        return known
+                ? Optional.of(event(type, UPDATE, id, named(now.get().getName())))
+                : comingOrGoing(type, id, old.map(NamedObject::getName), now.map(NamedObject::getName));
+    }
+
+    /** Empty for what users don't know as objects of the swarm. */
+    private static String type(KindCase kind) {
+        return switch (kind) {
+            case SECRET -> "secret";
+            case CONFIG -> "config";
+            case NETWORK -> "network";
+            case VOLUME, REGISTRY_LOGIN, STACK, KIND_NOT_SET -> "";
+        };
+    }
+
+    private Optional<Event> comingOrGoing(String type, String id, Optional<String> old, Optional<String> now) {
+        return now.isPresent()
+                ? Optional.of(event(type, CREATE, id, named(now.get())))
+                : old.map(name -> event(type, REMOVE, id, named(name)));
+    }
+
+    private static Map<String, String> named(String name) {
+        Map<String, String> attributes = new TreeMap<>();
+        attributes.put("name", name);
+        return attributes;
+    }
+
+    private static void change(Map<String, String> attributes, String what, String old, String now) {
+        if (!old.equals(now)) {
+            attributes.put(what + ".old", old);
+            attributes.put(what + ".new", now);
+        }
+    }
+
+    private Event event(String type, String action, String id, Map<String, String> attributes) {
+        if (!author.isEmpty()) {
+            attributes.put("by", author);
+        }
+        Event.Builder event = Event.newBuilder().setType(type).setAction(action).setId(id);
+        attributes.forEach((key, value) -> event.addAttributes(Label.newBuilder().setKey(key).setValue(value)));
+        return event.build();
+    }
+}

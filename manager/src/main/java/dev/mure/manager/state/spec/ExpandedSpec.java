@@ -1,0 +1,108 @@
+package dev.mure.manager.state.spec;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.template.TaskTemplate;
+import dev.mure.spec.SpecTemplates;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.GenericResource;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * A spec with what differs from task to task filled in, such as {@code --hostname web-{{.Task.Slot}}}. As with Docker the values of variables, the
+ * host name and mounts can say it.
+ */
+public final class ExpandedSpec {
+
+    private ExpandedSpec() {}
+
+    /** That of a task; an empty one if its service is gone. */
+    public static TaskSpec of(ClusterState state, Task task) {
+        TaskSpec spec = state.revision(task.getServiceId(), task.getRevision())
+                .map(Revision::getTask)
+                .orElseGet(TaskSpec::getDefaultInstance);
+        TaskSpec filled = SpecTemplates.with(spec, text -> value(state, task, text));
+        return task.getGenericResourcesCount() == 0 ? filled : withResources(filled, task.getGenericResourcesList());
+    }
+
+    /** As Docker tells tasks what they got: {@code DOCKER_RESOURCE_GPU=UUID1,UUID2}, or the number where they have no names. */
+    private static TaskSpec withResources(TaskSpec spec, List<GenericResource> resources) {
+        Map<String, String> byKind = new TreeMap<>();
+        for (GenericResource resource : resources) {
+            if (resource.hasNamedResourceSpec()) {
+                byKind.merge(resource.getNamedResourceSpec().getKind(), resource.getNamedResourceSpec().getValue(),
+                        (some, more) -> some + ',' + more);
+            } else {
+                byKind.put(resource.getDiscreteResourceSpec().getKind(),
+                        Long.toString(resource.getDiscreteResourceSpec().getValue()));
+            }
+        }
+        TaskSpec.Builder full = spec.toBuilder();
+        byKind.forEach((kind, value) -> full.getContainerBuilder()
+                .addEnv("DOCKER_RESOURCE_" + kind.toUpperCase(Locale.ROOT) + '=' + value));
+        return full.build();
+    }
+
+    /** A value of a spec as a task has it; as it was written if it can't be filled in. */
+    public static String value(ClusterState state, Task task, String text) {
+        if (!TaskTemplate.isValue(text)) {
+            return text;
+        }
+        Service service = state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance);
+        NodeDescription node = machine(state, task);
+        try {
+            return TaskTemplate.fillInValue(text, new TaskTemplate.Task(service.getId(), service.getName(),
+                    SpecTemplates.labels(service.getLabelsList()),
+                    new TaskTemplate.Node(task.getNodeId(), nodeHostname(state, task), node.getOs(),
+                            node.getArchitecture()),
+                    task.getId(), TaskName.of(state, task), task.getSlot()));
+        } catch (IllegalArgumentException e) {
+            return text;
+        }
+    }
+
+    private static NodeDescription machine(ClusterState state, Task task) {
+        return state.node(task.getNodeId()).map(Node::getDescription).orElseGet(NodeDescription::getDefaultInstance);
+    }
+
+    /** What the templates of a task get for the host name of its node. */
+    public static String nodeHostname(ClusterState state, Task task) {
+        return state.revision(task.getServiceId(), task.getRevision())
+                .filter(Revision::getHostnameIsNodeName)
+                .flatMap(_ -> state.node(task.getNodeId()))
+                .map(Node::getName)
+                .orElseGet(() -> machine(state, task).getHostname());
+    }
+
+    /**
+     * Whether the templates of a new revision get the node's name as its host name. Once they got that of its machine they go on to: what is
+     * called by it has data.
+     *
+     * @param before the revision that it follows
+     */
+    public static boolean hostnameIsNodeName(Optional<Revision> before, TaskSpec after) {
+        return asksForHostname(after) && before.filter(revision -> asksForHostname(revision.getTask()))
+                .map(Revision::getHostnameIsNodeName).orElse(true);
+    }
+
+    private static boolean asksForHostname(TaskSpec spec) {
+        return hasTemplateFiles(spec.getContainer())
+                || SpecTemplates.values(spec.getContainer()).anyMatch(value -> TaskTemplate.isValue(value)
+                        && value.contains(".Hostname"));
+    }
+
+    /** Whether a secret or config of it is filled in for each task. */
+    public static boolean hasTemplateFiles(ContainerSpec container) {
+        return container.getSecretsList().stream().anyMatch(secret -> !secret.getTemplateDriver().isEmpty())
+                || container.getConfigsList().stream().anyMatch(config -> !config.getTemplateDriver().isEmpty());
+    }
+}

@@ -1,0 +1,16 @@
+package dev.mure.manager.state.store;
+
+import java.util.List;
+
+/**
+ * The outcome of applying a batch.
+ *
+ * @param state the next state
+ * @param delta what differs from the state before
+ * @param results one for each transaction, in order
+ */
+public record ApplyResult(ClusterState state, StateDelta delta, List<TransactionResult> results) {
+    public ApplyResult {
+        results = List.copyOf(results);
+    }
+}

@@ -1,0 +1,105 @@
+package dev.mure.manager.state.store;
+
+import dev.mure.v1.GenericResource;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.ResourceAmounts;
+import dev.mure.v1.TaskSpec;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongBinaryOperator;
+
+/**
+ * What a task asks of its node for itself alone: its reservations and its ports.
+ *
+ * @param nanoCpus billionths of a CPU
+ * @param ports those with a number of their own; one that the runtime chooses never collides
+ * @param counted how many of what
+ */
+public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort> ports, SortedMap<CountedResource, Long> counted) {
+
+    /** Nothing. */
+    public static final ResourceDemand NONE = new ResourceDemand(0, 0, Collections.emptySortedSet(), Collections.emptySortedMap());
+
+    public ResourceDemand {
+        ports = Collections.unmodifiableSortedSet(ports);
+        counted = Collections.unmodifiableSortedMap(counted);
+    }
+
+    /** That of a task of a service. */
+    public static ResourceDemand of(String serviceId, TaskSpec spec) {
+        ResourceAmounts reserved = spec.getResources().getReservations();
+        SortedSet<HostPort> ports = Collections.emptySortedSet();
+        if (spec.getPortsCount() > 0) {
+            ports = new TreeSet<>();
+            for (PortConfig port : spec.getPortsList()) {
+                if (port.getPublishedPort() != 0) {
+                    ports.add(HostPort.of(port));
+                }
+            }
+        }
+        SortedMap<CountedResource, Long> counted = counted(serviceId, spec);
+        return reserved.getNanoCpus() == 0 && reserved.getMemoryBytes() == 0 && ports.isEmpty() && counted.isEmpty()
+                ? NONE
+                : new ResourceDemand(reserved.getNanoCpus(), reserved.getMemoryBytes(), ports, counted);
+    }
+
+    private static SortedMap<CountedResource, Long> counted(String serviceId, TaskSpec spec) {
+        int perNode = spec.getPlacement().getMaxReplicas();
+        ResourceAmounts reserved = spec.getResources().getReservations();
+        if (perNode == 0 && reserved.getGenericResourcesCount() == 0) {
+            return Collections.emptySortedMap();
+        }
+        SortedMap<CountedResource, Long> counted = new TreeMap<>();
+        if (perNode != 0) {
+            counted.put(CountedResource.placeFor(serviceId, Integer.toUnsignedLong(perNode)), 1L);
+        }
+        for (GenericResource resource : reserved.getGenericResourcesList()) {
+            if (resource.hasNamedResourceSpec()) {
+                counted.merge(new CountedResource(resource.getNamedResourceSpec().getKind(), 0), 1L, Long::sum);
+            } else {
+                counted.merge(new CountedResource(resource.getDiscreteResourceSpec().getKind(), 0),
+                        resource.getDiscreteResourceSpec().getValue(), Long::sum);
+            }
+        }
+        return counted;
+    }
+
+    /** What is needed for both at once. */
+    public ResourceDemand plus(ResourceDemand other) {
+        return new ResourceDemand(nanoCpus + other.nanoCpus, memoryBytes + other.memoryBytes, either(other),
+                merged(other, Long::sum));
+    }
+
+    /** What is left of it without another that is part of it. */
+    public ResourceDemand minus(ResourceDemand part) {
+        SortedSet<HostPort> rest = new TreeSet<>(ports);
+        rest.removeAll(part.ports);
+        return new ResourceDemand(nanoCpus - part.nanoCpus, memoryBytes - part.memoryBytes, rest,
+                merged(part, (all, some) -> all - some));
+    }
+
+    /** What is needed for the one and then the other, never both at once. */
+    public ResourceDemand max(ResourceDemand other) {
+        return new ResourceDemand(Math.max(nanoCpus, other.nanoCpus), Math.max(memoryBytes, other.memoryBytes), either(other),
+                merged(other, Math::max));
+    }
+
+    private SortedSet<HostPort> either(ResourceDemand other) {
+        SortedSet<HostPort> either = new TreeSet<>(ports);
+        either.addAll(other.ports);
+        return either;
+    }
+
+    private SortedMap<CountedResource, Long> merged(ResourceDemand other, LongBinaryOperator rule) {
+        if (counted.isEmpty() && other.counted.isEmpty()) {
+            return counted;
+        }
+        SortedMap<CountedResource, Long> merged = new TreeMap<>(counted);
+        other.counted.keySet().forEach(what -> merged.putIfAbsent(what, 0L));
+        merged.replaceAll((what, count) -> rule.applyAsLong(count, other.counted.getOrDefault(what, 0L)));
+        return merged;
+    }
+}

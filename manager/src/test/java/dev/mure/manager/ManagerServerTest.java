@@ -1,0 +1,70 @@
+package dev.mure.manager;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.life.joining.ManagerEnrolment;
+import dev.mure.manager.life.joining.NewCluster;
+import dev.mure.node.DataDirectory;
+import dev.mure.node.RandomId;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ManagerServerTest {
+
+    private static final Duration SOON = Duration.ofSeconds(60);
+
+    private final SecureRandom random = new SecureRandom();
+
+    /** Nobody else could, and its own door does not take it either. */
+    @Test
+    void aManagerThatIsAloneSignsItselfANewCertificateWhenTheOldOneHasExpired(@TempDir Path dir) throws Exception {
+        DataDirectory directory = DataDirectory.open(dir);
+        String nodeId = directory.nodeId(random);
+        String clusterId = RandomId.next(random);
+        Instant longAgo = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(10);
+        ManagerEnrolment.Enrolled founded =
+                new NewCluster(directory, "m1", false, random).found(clusterId, nodeId, longAgo);
+        NodeTls tls = new NodeTls(founded.credentials());
+        assertThat(tls.credentials().isGood(Instant.now())).isFalse();
+        RunningManager manager = RunningManager.start(directory, tls, founded.keys(), clusterId, nodeId, random);
+        try {
+            Awaitility.await().atMost(SOON).until(() -> tls.credentials().isGood(Instant.now()));
+            Credentials renewed = tls.credentials();
+            assertThat(renewed.identity().nodeId()).isEqualTo(nodeId);
+            assertThat(renewed.identity().role()).isEqualTo(NodeRole.MANAGER);
+            assertThat(new CredentialFile(directory).read()).contains(renewed);
+        } finally {
+            manager.stop();
+        }
+    }
+
+    /** A signal may come while a manager ends because its node was made a worker. */
+    @Test
+    void aManagerThatStopsMayBeToldToStopAgain(@TempDir Path dir) throws Exception {
+        RunningManager manager = RunningManager.start(dir);
+        Callable<Boolean> stop = () -> {
+            manager.stop();
+            return true;
+        };
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (Future<Boolean> stopped : threads.invokeAll(List.of(stop, stop))) {
+                assertThat(stopped).succeedsWithin(SOON);
+            }
+        }
+    }
+}

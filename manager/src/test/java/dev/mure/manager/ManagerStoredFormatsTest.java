@@ -1,0 +1,191 @@
+package dev.mure.manager;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.mure.backup.BackupReader;
+import dev.mure.features.FeatureLevel;
+import dev.mure.features.UnknownFields;
+import dev.mure.manager.life.unlocking.StoredKeys;
+import dev.mure.manager.replication.backup.BackupContent;
+import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.RaftBootstrap;
+import dev.mure.manager.replication.raft.disk.RaftIdentity;
+import dev.mure.manager.replication.raft.disk.RaftSettings;
+import dev.mure.manager.replication.raft.mends.PeerTls;
+import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.DataDirectory;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.v1.Event;
+import dev.mure.v1.Label;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Network;
+import dev.mure.v1.Node;
+import dev.mure.v1.Service;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackStep;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What users of released builds have on their disks opens whole. {@code stored/*.sh} made it. */
+class ManagerStoredFormatsTest {
+
+    private static final String ADDRESS = "127.73.7.1";
+    private static final int RAFT_PORT = 17_371;
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"format-1", "format-2", "events"})
+    void aDataDirectory(String format) throws Exception {
+        unpack(format + ".zip");
+        ClusterState saved = backup(format + ".mure");
+        DataDirectory node = DataDirectory.open(directory);
+        RaftSettings settings = RaftSettings.of(directory, ADDRESS, RAFT_PORT, ADDRESS + ":" + RAFT_PORT);
+        String clusterId = RaftIdentity.load(settings).orElseThrow().clusterId();
+        DataKeys keys = new StoredKeys(node, new Random(1)).open(clusterId, Optional.empty());
+        NodeTls tls = new NodeTls(new CredentialFile(node).read().orElseThrow());
+        PeerTls peers = new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER)), _ -> false);
+        try (RaftMember member = RaftBootstrap.restart(settings, peers, keys)) {
+            ClusterState state = member.feed().awaitIndex(saved.index(), Duration.ofSeconds(20));
+            assertThat(state.records()).containsExactlyElementsOf(saved.records().toList());
+        }
+    }
+
+    @Test
+    void aBackupOfFormat1() throws Exception {
+        ClusterState saved = backup("format-1.mure");
+        assertThat(saved.services()).extracting(Service::getName)
+                .containsExactlyInAnyOrder("web", "every", "job", "missing");
+        assertThat(saved.nodes()).flatExtracting(Node::getLabelsList)
+                .contains(Label.newBuilder().setKey("note").setValue("ü \"x\"").build());
+        assertThat(saved.tasks()).hasSize(10);
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+    }
+
+    /** Secrets, configs, volumes, logins and networks of feature level 4. */
+    @Test
+    void aBackupOfFormat2() throws Exception {
+        ClusterState saved = backup("format-2.mure");
+        assertThat(saved.featureLevel()).isEqualTo(4);
+        assertThat(saved.objects(KindCase.SECRET)).extracting(secret -> secret.getSecret().getData().toStringUtf8(),
+                NamedObject::getSuperseded)
+                .containsExactlyInAnyOrder(tuple("planted-one", true), tuple("planted-two", false));
+        assertThat(saved.objects(KindCase.CONFIG)).extracting(NamedObject::getName)
+                .containsExactlyInAnyOrder("site", "late");
+        assertThat(saved.objectNamed(KindCase.VOLUME, "dbdata").orElseThrow().getVolume().getHolders(0).getSlotsList())
+                .hasSize(1);
+        assertThat(saved.objects(KindCase.REGISTRY_LOGIN)).extracting(login -> login.getRegistryLogin().getPassword())
+                .containsExactly("planted-login");
+        assertThat(saved.objectNamed(KindCase.NETWORK, "app").orElseThrow().getNetwork())
+                .returns("10.90.0.0/18", Network::getSubnet)
+                .returns(true, Network::getInternal);
+        Service service =
+                saved.services().stream().filter(other -> other.getName().equals("db")).findFirst().orElseThrow();
+        assertThat(saved.revisionsOf(service.getId())).hasSize(2)
+                .allSatisfy(revision -> assertThat(FileReference.missing(saved, revision.getTask())).isEmpty());
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+    }
+
+    /** They are there while the cluster's level is 1, and older builds pass over them. */
+    @Test
+    void aBackupWithEvents() throws Exception {
+        ClusterState saved = backup("events.mure");
+        assertThat(saved.featureLevel()).isEqualTo(FeatureLevel.FIRST);
+        assertThat(saved.snapshotHeader().getFormat()).isEqualTo(1);
+        List<Event> events = saved.eventsAfter(0).values().stream().flatMap(List::stream).toList();
+        assertThat(events).hasSize(115).extracting(Event::getType).contains("node", "service");
+        assertThat(events.get(2).getAttributesList()).extracting(Label::getKey, Label::getValue).contains(
+                tuple("by", "an operator on a manager's machine"), tuple("image.old", "web:1"),
+                tuple("replicas.new", "3"));
+    }
+
+    /** In the middle of its third deployment. */
+    @Test
+    void aBackupWithAStack() throws Exception {
+        ClusterState saved = backup("stack.mure");
+
+        assertThat(saved.featureLevel()).isEqualTo(8);
+        Stack shop = saved.objectNamed(KindCase.STACK, "shop").orElseThrow().getStack();
+        assertThat(shop.getRollout().getStepsList()).extracting(StackStep::getServiceName, StackStep::getProgress)
+                .containsExactly(tuple("shop_db", StackStep.Progress.UNDER_WAY),
+                        tuple("shop_web", StackStep.Progress.WAITING));
+        assertThat(List.of(shop.getPrevious().getSteps(0).getBefore(), shop.getRollout().getSteps(0).getBefore(),
+                shop.getRollout().getSteps(1).getNext()))
+                .extracting(version -> version.getSpec().getTask().getContainer().getImage())
+                .containsExactly("db:1", "db:2", "web:3");
+        assertThat(saved.object(shop.getRollout().getReplacedFileIds(0)))
+                .map(config -> config.getConfig().getData().toStringUtf8()).contains("2");
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+    }
+
+    @Test
+    void aBackupOfLevel10() throws Exception {
+        ClusterState saved = backup("level-10.mure");
+
+        assertThat(saved.featureLevel()).isEqualTo(10);
+        assertThat(saved.objectNamed(KindCase.NETWORK, "edge").orElseThrow().getNetwork().getLayout().getNodePrefix())
+                .isEqualTo(23);
+        assertThat(saved.objectNamed(KindCase.STACK, "shop").orElseThrow().getStack().getRollout().getSteps(0)
+                .getDeployed().getNamesReplicas()).isTrue();
+        assertThat(saved.serviceByName("api").orElseThrow().getEndpoint().getShutdownDelay().getSeconds())
+                .isEqualTo(45);
+        assertThat(saved.serviceByName("job").flatMap(saved::currentRevision).orElseThrow().getContinuesRun())
+                .isEqualTo(1);
+        assertThat(saved.serviceByName("sent").orElseThrow().getSentFieldsList()).isNotEmpty();
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+    }
+
+    private ClusterState backup(String name) throws IOException {
+        Path file = directory.resolveSibling(name);
+        try (InputStream in = resource(name)) {
+            Files.write(file, in.readAllBytes());
+        }
+        BackupReader reader = BackupReader.open(file);
+        try (InputStream content = reader.content(Optional.empty())) {
+            return BackupContent.read(reader.header(), content);
+        }
+    }
+
+    private void unpack(String name) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(resource(name))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path target = directory.resolve(entry.getName());
+                if (entry.isDirectory()) {
+                    Files.createDirectories(target);
+                } else {
+                    Files.createDirectories(target.getParent());
+                    Files.write(target, zip.readAllBytes());
+                }
+            }
+        }
+    }
+
+    private static InputStream resource(String name) {
+        return Objects.requireNonNull(ManagerStoredFormatsTest.class.getResourceAsStream("/stored/" + name));
+    }
+}

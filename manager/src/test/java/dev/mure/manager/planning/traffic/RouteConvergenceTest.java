@@ -1,0 +1,176 @@
+package dev.mure.manager.planning.traffic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.doors.api.FakeState;
+import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.DesiredState;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.OpenSession;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.Service;
+import dev.mure.v1.SetDesiredState;
+import dev.mure.v1.SetNodeState;
+import dev.mure.v1.SettledRoutes;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** When a task that left the routes may be stopped. Nodes n1 and n2 pass connections on, n3 does not. */
+class RouteConvergenceTest {
+
+    private final FakeState state = new FakeState();
+    private final Map<String, Long> taken = new HashMap<>();
+    private RouteConvergence settlement = new RouteConvergence();
+
+    @BeforeEach
+    void make() {
+        state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
+        for (String node : List.of("n1", "n2", "n3")) {
+            state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId(node).setName(node)).build(),
+                    Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node).setSessionId(node)
+                            .setDescription(NodeDescription.newBuilder()
+                                    .setTrafficAddress(node.equals("n3") ? "" : node + ":7375")))
+                            .build());
+        }
+        Service.Builder web = Service.newBuilder().setId("web").setName("web");
+        web.getEndpointBuilder().addPorts(IngressPort.newBuilder().setTargetPort(80).setPublishedPort(8080));
+        state.apply(Mutation.newBuilder().setPutService(web).build(),
+                Mutation.newBuilder().setPutService(Service.newBuilder().setId("inner").setName("inner")).build(),
+                task("t1", "web", "n1"), task("t2", "web", "n2"), task("t3", "web", "n3"), task("t4", "inner", "n1"));
+    }
+
+    private static Mutation task(String id, String service, String node) {
+        return Mutation.newBuilder().setCreateTask(Task.newBuilder().setId(id).setServiceId(service).setNodeId(node)
+                .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))
+                .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_RUNNING))).build();
+    }
+
+    private long stop(String task) {
+        return desire(task, TaskState.TASK_STATE_SHUTDOWN);
+    }
+
+    private long desire(String task, TaskState wanted) {
+        return state.apply(Mutation.newBuilder()
+                .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task).setState(wanted)).build()).index();
+    }
+
+    /** Looks, has that committed, and says what the task's agent goes by. */
+    private TaskState told(String task) {
+        Optional<SettledRoutes> settled = settlement.look(state.current(),
+                node -> taken.getOrDefault(node.getId(), 0L), state.nowMillis());
+        settled.ifPresent(next -> state.apply(Mutation.newBuilder().setSettleRoutes(next).build()));
+        ClusterState now = state.current();
+        return HeldStops.order(now, now.task(task).orElseThrow()).getState();
+    }
+
+    private void pass(long millis) {
+        state.advance(Duration.ofMillis(millis));
+    }
+
+    private List<String> awaited() {
+        return HeldStops.settled(state.current()).getAwaitedNodeIdsList();
+    }
+
+    @Test
+    void itIsStoppedAPauseAfterTheLastNodeHasConfirmed() {
+        long stopped = stop("t1");
+        taken.put("n1", stopped);
+        taken.put("n2", stopped - 1);
+        pass(500);
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        taken.put("n2", stopped + 3);
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        pass(RouteConvergence.PAUSE_MILLIS);
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(awaited()).isEmpty();
+
+        long index = state.current().index();
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(state.current().index()).as("nothing waits, nothing is written").isEqualTo(index);
+        desire("t1", TaskState.TASK_STATE_REMOVE);
+        assertThat(told("t1")).as("what was told is not taken back").isEqualTo(TaskState.TASK_STATE_REMOVE);
+    }
+
+    @Test
+    void whoDoesNotConfirmIsNamedAndThenWaitedForNoLonger() {
+        long stopped = stop("t1");
+        taken.put("n1", stopped);
+        pass(RouteConvergence.NOTICEABLE_MILLIS);
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        assertThat(awaited()).containsExactly("n2");
+        assertThat(trouble("t1")).isEqualTo("stops when n2 sends it no more connections");
+        long index = state.current().index();
+        pass(1_000);
+        settlement = new RouteConvergence();
+        assertThat(told("t1")).as("to a new leader as well").isEqualTo(TaskState.TASK_STATE_RUNNING);
+        assertThat(state.current().index()).isEqualTo(index);
+        long second = stop("t2");
+        pass(HeldStops.LONGEST_MILLIS - 2_000);
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        assertThat(awaited()).containsExactly("n1", "n2");
+        taken.put("n1", second);
+        taken.put("n2", second);
+        assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        pass(RouteConvergence.PAUSE_MILLIS);
+        assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+    }
+
+    @Test
+    void aTaskWithADrainPeriodIsSaidToEndItsConnections() {
+        Service web = state.current().service("web").orElseThrow();
+        long usual = HeldStops.longestMillis(web);
+        web = web.toBuilder().setEndpoint(web.getEndpoint().toBuilder().setDrainPeriod(Durations.fromSeconds(90)))
+                .build();
+        assertThat(HeldStops.longestMillis(web)).isEqualTo(usual + 90_000);
+        state.apply(Mutation.newBuilder().setPutService(web).build());
+        assertThat(trouble("t1")).isEmpty();
+        long stopped = stop("t1");
+        taken.put("n1", stopped);
+        taken.put("n2", stopped);
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        pass(RouteConvergence.PAUSE_MILLIS);
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(trouble("t1")).isEqualTo("stops when its connections have ended, or its drain period has");
+        pass(90_000 + HeldStops.LONGEST_MILLIS);
+        long _ = stop("t2");
+        assertThat(trouble("t1")).as("it got its stop signal").isEmpty();
+    }
+
+    private String trouble(String task) {
+        return new TaskProblem(state.current()).of(state.current().task(task).orElseThrow());
+    }
+
+    @Test
+    void aNodeThatIsDownIsNotWaitedFor() {
+        taken.put("n1", stop("t1"));
+        state.apply(Mutation.newBuilder().setSetNodeState(
+                SetNodeState.newBuilder().setNodeId("n2").setState(NodeState.NODE_STATE_DOWN)).build());
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        pass(RouteConvergence.PAUSE_MILLIS);
+        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+    }
+
+    @Test
+    void whatNobodyPassesConnectionsOnToIsStoppedAtOnce() {
+        stop("t4");
+        assertThat(told("t4")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        stop("t3");
+        assertThat(told("t3")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(HeldStops.settled(state.current())).isEqualTo(SettledRoutes.getDefaultInstance());
+    }
+}

@@ -1,0 +1,113 @@
+package dev.mure.manager.replication.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.doors.control.object.CreateNetwork;
+import dev.mure.manager.state.store.ApplyResult;
+import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.CreateNetworkRequest;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Network;
+import dev.mure.v1.Revision;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.Transaction;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class FeatureLevelGateTest {
+
+    private static final Duration SOON = Duration.ofSeconds(1);
+
+    /** Applies each decision at once. */
+    private static final class AtOnce implements Decisions {
+        private ClusterState state = Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder()
+                .addMutations(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setFeatureLevel(1)))
+                .build()).state();
+
+        @Override
+        public boolean leading() {
+            return true;
+        }
+
+        @Override
+        public <R> R commit(Decision<R> decision, Duration timeout) throws RejectedException {
+            DecisionResult<R> decided = decision.decide(state, 0);
+            if (!decided.mutations().isEmpty()) {
+                ApplyResult applied = Applier.applyAhead(state,
+                        Transaction.newBuilder().addAllMutations(decided.mutations()).build());
+                state = applied.state();
+            }
+            return decided.answer();
+        }
+    }
+
+    private final AtOnce log = new AtOnce();
+
+    private String use(ContainerSpec.Builder container, ManagerLevel... managers) throws Exception {
+        Revision revision = Revision.newBuilder()
+                .setServiceId("web")
+                .setNumber(1)
+                .setTask(TaskSpec.newBuilder().setContainer(container))
+                .build();
+        return new FeatureLevelGate(log, () -> List.of(managers)).commit(
+                (pending, now) -> new DecisionResult<>(List.of(Mutation.newBuilder().setPutRevision(revision).build()),
+                        Optional.empty(), "index " + (pending.index() + 1)),
+                SOON);
+    }
+
+    @Test
+    void theFirstUseRaisesTheClustersLevelInTheSameTransaction() throws Exception {
+        long before = log.state.index();
+        assertThat(use(ContainerSpec.newBuilder().setReadOnly(true), ManagerLevel.of("m2", 2)))
+                .isEqualTo("index " + (before + 1));
+        assertThat(log.state.featureLevel()).isEqualTo(2);
+        assertThat(log.state.index()).isEqualTo(before + 1);
+        assertThat(log.state.revision("web", 1)).isPresent();
+    }
+
+    @Test
+    void whatEverybodyKnowsAsksNobodyAndLeavesTheWayBackOpen() throws Exception {
+        use(ContainerSpec.newBuilder().setImage("web"), ManagerLevel.silent("m2"));
+        assertThat(log.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
+    }
+
+    @Test
+    void onceRaisedNobodyIsAskedAgain() throws Exception {
+        use(ContainerSpec.newBuilder().setReadOnly(true), ManagerLevel.of("m2", 2));
+        use(ContainerSpec.newBuilder().setInit(true), ManagerLevel.silent("m2"));
+        assertThat(log.state.featureLevel()).isEqualTo(2);
+    }
+
+    @Test
+    void namesWhoIsOlderAndWhoDoesNotAnswer() {
+        assertThatThrownBy(() -> use(ContainerSpec.newBuilder().setReadOnly(true).setInit(true),
+                ManagerLevel.of("m2", 0), ManagerLevel.of("m3", 2), ManagerLevel.silent("m4")))
+                .isInstanceOf(RejectedException.class)
+                .hasMessage("init, read_only: needs a newer version on m2; m4 does not answer");
+        assertThat(log.state.revision("web", 1)).isEmpty();
+        assertThat(log.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
+    }
+
+    private Network createNetwork(String name, ManagerLevel manager) throws Exception {
+        var _ = new FeatureLevelGate(log, () -> List.of(manager))
+                .commit(new CreateNetwork(name, CreateNetworkRequest.newBuilder().setName(name).build()), SOON);
+        return log.state.object(name).orElseThrow().getNetwork();
+    }
+
+    @Test
+    void anOptionalFeatureIsLeftOutWhileAManagerIsOlderOrSilent() throws Exception {
+        assertThat(createNetwork("a", ManagerLevel.of("m2", 9)).hasLayout()).isFalse();
+        assertThat(createNetwork("b", ManagerLevel.silent("m2")).hasLayout()).isFalse();
+        assertThat(log.state.featureLevel()).isEqualTo(4);
+
+        assertThat(createNetwork("c", ManagerLevel.of("m2", 10)).hasLayout()).isTrue();
+        assertThat(log.state.featureLevel()).isEqualTo(10);
+    }
+}

@@ -1,0 +1,56 @@
+package dev.mure.manager.replication.raft;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import dev.mure.manager.Loggers;
+
+/** Does something in the moment in which a class logs a certain message, on the thread that logs it: a test's way between two steps. */
+final class LogHook implements AutoCloseable {
+
+    private final Logger logger;
+    private final AppenderBase<ILoggingEvent> appender;
+
+    private LogHook(Logger logger, AppenderBase<ILoggingEvent> appender) {
+        this.logger = logger;
+        this.appender = appender;
+    }
+
+    /**
+     * From now on, until closed.
+     *
+     * @param logger name of the class that logs
+     * @param message part of the message, as it is before its values are filled in
+     */
+    static LogHook when(String logger, String message, Runnable action) {
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                if (event.getMessage().contains(message)) {
+                    action.run();
+                }
+            }
+        };
+        appender.start();
+        LogHook moment = new LogHook(Loggers.named(logger), appender);
+        synchronized (moment.logger) {
+            moment.logger.addAppender(appender);
+            moment.logger.setAdditive(false);
+            moment.logger.setLevel(Level.INFO);
+        }
+        return moment;
+    }
+
+    @Override
+    public void close() {
+        synchronized (logger) {
+            logger.detachAppender(appender);
+            // Tests of another class may wait for the same one.
+            if (!logger.iteratorForAppenders().hasNext()) {
+                logger.setLevel(null);
+                logger.setAdditive(true);
+            }
+        }
+    }
+}

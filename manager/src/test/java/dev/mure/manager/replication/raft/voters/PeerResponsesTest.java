@@ -1,0 +1,28 @@
+package dev.mure.manager.replication.raft.voters;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class PeerResponsesTest {
+
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    @Test
+    void whoHadNoTimeToAnswerANewLeaderIsNotTakenForSilent() {
+        Map<String, Duration> silence = Map.of("b", Duration.ofMillis(1_010));
+        assertThat(new PeerResponses("a", silence, Duration.ofMillis(10)).awaited(SECOND)).isFalse();
+        assertThat(new PeerResponses("a", silence, SECOND).awaited(SECOND)).isTrue();
+    }
+
+    @Test
+    void theLeaderAndWhoAnsweredInTimeCount() {
+        PeerResponses answers = new PeerResponses("a", Map.of("b", SECOND, "c", SECOND.plusMillis(1)), Duration.ofHours(1));
+        assertThat(answers.from("a", SECOND)).isTrue();
+        assertThat(answers.from("b", SECOND)).isTrue();
+        assertThat(answers.from("c", SECOND)).isFalse();
+        assertThat(answers.from("d", SECOND)).as("who is no follower").isFalse();
+    }
+}

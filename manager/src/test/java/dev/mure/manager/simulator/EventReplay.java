@@ -1,0 +1,39 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Event;
+import dev.mure.v1.Transaction;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What somebody knows who heard nothing but the events. */
+final class EventReplay {
+
+    private final Set<String> there = new TreeSet<>();
+
+    void applied(ClusterState before, ClusterState after, Transaction transaction) {
+        for (Event event : transaction.getEventsList()) {
+            // An update of a secret or config gives it another id.
+            if (!event.getType().equals("service") && !event.getType().equals("node")) {
+                continue;
+            }
+            String subject = event.getType() + ' ' + event.getId();
+            switch (event.getAction()) {
+                case "create" -> assertThat(there.add(subject)).as("%s is new", subject).isTrue();
+                case "remove" -> assertThat(there.remove(subject)).as("%s was there", subject).isTrue();
+                default -> assertThat(there).as("what changes").contains(subject);
+            }
+        }
+    }
+
+    void check(ClusterState state) {
+        assertThat(there).as("what is there by the events").isEqualTo(Stream.concat(
+                state.services().stream().filter(service -> !service.getRemoved())
+                        .map(service -> "service " + service.getId()),
+                state.nodes().stream().map(node -> "node " + node.getId())).collect(Collectors.toSet()));
+    }
+}

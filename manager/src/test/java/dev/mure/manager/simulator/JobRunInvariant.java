@@ -1,0 +1,102 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.Transaction;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Checks I25: a job with restart condition none starts at most one process per run in each slot, or on each node if it is global. Runs are
+ * told apart by what users changed, independently of the planners: every update begins one, unless it changes only the placement.
+ */
+final class JobRunInvariant {
+
+    private record Run(String serviceId, long number) {}
+
+    /** @param generation how often the user has scaled the slot away */
+    private record Work(Run run, String place, int generation) {}
+
+    /** By service and revision. */
+    private final Map<Run, Run> runs = new HashMap<>();
+    /** Runs that had another restart condition at some time. */
+    private final Set<Run> repeatable = new HashSet<>();
+    private final Map<String, Integer> generations = new HashMap<>();
+    private final Map<String, Work> workByTask = new HashMap<>();
+    private final Map<Work, String> started = new HashMap<>();
+
+    void applied(ClusterState before, ClusterState after, Transaction transaction) {
+        for (Mutation mutation : transaction.getMutationsList()) {
+            switch (mutation.getKindCase()) {
+                case PUT_REVISION -> note(before, mutation.getPutRevision());
+                case CREATE_TASK -> note(after, mutation.getCreateTask());
+                case SET_DESIRED_STATE -> before.task(mutation.getSetDesiredState().getTaskId())
+                        .filter(task -> mutation.getSetDesiredState().getState() == TaskState.TASK_STATE_REMOVE
+                                && hasSurplus(before, task.getServiceId()))
+                        .ifPresent(task -> generations.merge(place(task), 1, Integer::sum));
+                default -> {}
+            }
+        }
+    }
+
+    private void note(ClusterState before, Revision revision) {
+        Run own = new Run(revision.getServiceId(), revision.getNumber());
+        Run run = runs.containsKey(own)
+                ? runs.get(own)
+                : before.service(revision.getServiceId())
+                        .flatMap(before::currentRevision)
+                        .filter(previous -> differInPlacementOnly(previous.getTask(), revision.getTask()))
+                        .map(previous -> runs.get(new Run(previous.getServiceId(), previous.getNumber())))
+                        .orElse(own);
+        runs.put(own, run);
+        if (revision.getTask().getRestart().getCondition() != RestartPolicy.Condition.NONE) {
+            repeatable.add(run);
+        }
+    }
+
+    private void note(ClusterState after, Task task) {
+        if (after.service(task.getServiceId()).filter(Service::hasJob).isPresent()) {
+            Run own = new Run(task.getServiceId(), task.getRevision());
+            workByTask.put(task.getId(),
+                    new Work(runs.getOrDefault(own, own), place(task), generations.getOrDefault(place(task), 0)));
+        }
+    }
+
+    private static boolean differInPlacementOnly(TaskSpec one, TaskSpec other) {
+        return !one.getPlacement().equals(other.getPlacement())
+                && one.toBuilder().clearPlacement().build().equals(other.toBuilder().clearPlacement().build());
+    }
+
+    private static boolean hasSurplus(ClusterState state, String serviceId) {
+        return state.service(serviceId)
+                .filter(service -> service.hasJob() && service.hasReplicated()
+                        && Slot.existingOf(state, serviceId).size() > service.getReplicated().getReplicas())
+                .isPresent();
+    }
+
+    private static String place(Task task) {
+        return task.getServiceId()
+                + (task.getOnlyNodeId().isEmpty() ? "." + task.getSlot() : "@" + task.getOnlyNodeId());
+    }
+
+    /** To be called when a process of the task starts. */
+    void starts(Task task) {
+        Work work = workByTask.get(task.getId());
+        if (work != null && !repeatable.contains(work.run)) {
+            assertThat(started.put(work, task.getId()))
+                    .as("earlier start of " + work.place + " in the run in which " + task.getId() + " starts")
+                    .isNull();
+        }
+    }
+}

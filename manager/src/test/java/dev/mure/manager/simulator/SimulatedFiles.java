@@ -1,0 +1,244 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.doors.control.FileDecisions;
+import dev.mure.manager.doors.dispatcher.SentFiles;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ConfigReference;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.FileKind;
+import dev.mure.v1.FileTarget;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Revision;
+import dev.mure.v1.SecretReference;
+import dev.mure.v1.Service;
+import dev.mure.v1.Share;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.Transaction;
+import dev.mure.v1.UpdateConfig;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Services with secrets and configs, in four histories of eleven, whose users change, exchange and remove them, and I22: what a revision
+ * refers to is there and never changes as long as it is the current one or has tasks, and no older version outlives the last revision
+ * that refers to it. Draws from a source of its own, so that the other histories do not depend on it.
+ */
+final class SimulatedFiles {
+
+    private static final int NAMES = 3;
+
+    private final Trace trace;
+    private final IdSource ids;
+    private final Random random;
+    private final boolean used;
+    private final Map<String, ByteString> contents = new HashMap<>();
+    /** Services of which the Control API gave older revisions the newest restart policy. */
+    private final Set<String> otherPolicies = new HashSet<>();
+
+    SimulatedFiles(long seed, Trace trace, IdSource ids) {
+        this.trace = trace;
+        this.ids = ids;
+        used = Set.of(0L, 2L, 4L, 5L).contains(seed % 11);
+        random = new Random(seed * 23);
+    }
+
+    // ---- users
+
+    /** Now and then a user makes, changes or removes a secret or config. */
+    Optional<List<Mutation>> change(ClusterState state, long nowMillis) {
+        if (!used || random.nextInt(5) > 0) {
+            return Optional.empty();
+        }
+        FileKind kind = random.nextBoolean() ? FileKind.FILE_KIND_SECRET : FileKind.FILE_KIND_CONFIG;
+        String name = "file" + random.nextInt(NAMES);
+        ByteString data = ByteString.copyFromUtf8("content " + random.nextInt(4));
+        Decision<?> decision = state.objectNamed(kindOf(kind), name).isEmpty()
+                ? FileDecisions.create(ids.next(), kind, name, data, random.nextInt(4) == 0)
+                : random.nextInt(4) == 0
+                        ? FileDecisions.remove(kind, name)
+                        : FileDecisions.update(ids.next(), kind, name, data);
+        try {
+            return Optional.of(decision.decide(state, nowMillis).mutations());
+        } catch (RejectedException refusal) {
+            trace.say(() -> "refused: " + refusal.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private static KindCase kindOf(FileKind kind) {
+        return kind == FileKind.FILE_KIND_SECRET ? KindCase.SECRET : KindCase.CONFIG;
+    }
+
+    /** A service asks for others, or for none: Docker's way to change one, by another name. */
+    void ask(ClusterState state, TaskSpec.Builder spec) {
+        if (!used || random.nextInt(3) == 0) {
+            return;
+        }
+        ContainerSpec.Builder container = spec.getContainerBuilder().clearSecrets().clearConfigs();
+        for (int i = 0; i < NAMES; i++) {
+            if (state.objectNamed(KindCase.SECRET, "file" + i).isPresent() && random.nextBoolean()) {
+                container.addSecrets(SecretReference.newBuilder().setSecretName("file" + i).setFile(target(i)));
+            }
+            if (state.objectNamed(KindCase.CONFIG, "file" + i).isPresent() && random.nextBoolean()) {
+                container.addConfigs(ConfigReference.newBuilder().setConfigName("file" + i).setFile(target(i)));
+            }
+        }
+        try {
+            TaskSpec pinned = FileDecisions.pin(state, spec.build());
+            spec.setContainer(pinned.getContainer());
+        } catch (RejectedException refusal) {
+            throw new IllegalStateException(refusal);
+        }
+    }
+
+    private static FileTarget target(int number) {
+        return FileTarget.newBuilder().setName("target" + number).setUid("0").setGid("0").setMode(0444).build();
+    }
+
+    /** The Control API looks at the whole service again when a secret of it changes: no service has what that refuses. */
+    Service.Builder valid(Service.Builder service) {
+        if (!used) {
+            return service;
+        }
+        if (service.hasMaxUnavailable()) {
+            service.setMaxUnavailable(atLeastOne(service.getMaxUnavailable()));
+        }
+        return service.setUpdate(valid(service.getUpdate())).setRollback(valid(service.getRollback()));
+    }
+
+    private static UpdateConfig valid(UpdateConfig config) {
+        UpdateConfig.Builder valid = config.toBuilder().clearPauseAfter();
+        config.getPauseAfterList().stream().limit(1).forEach(share -> valid.addPauseAfter(atLeastOne(share)));
+        if (config.hasCanary()) {
+            valid.setCanary(atLeastOne(config.getCanary()));
+        }
+        return config.getParallelism().hasPercent()
+                ? valid.setParallelism(atLeastOne(config.getParallelism())).build()
+                : valid.build();
+    }
+
+    private static Share atLeastOne(Share share) {
+        return share.hasPercent()
+                ? Share.newBuilder().setPercent(Math.max(1, share.getPercent())).build()
+                : Share.newBuilder().setCount(Math.max(1, share.getCount())).build();
+    }
+
+    // ---- I22
+
+    /** Of every moment. */
+    void applied(ClusterState before, ClusterState after, Transaction transaction) {
+        if (!used) {
+            return;
+        }
+        for (Mutation mutation : transaction.getMutationsList()) {
+            if (mutation.hasPutObject()) {
+                isNew(before, after, mutation.getPutObject());
+            } else if (mutation.hasPutRevision()) {
+                pinsTheSame(before, mutation.getPutRevision());
+            }
+        }
+        for (Service service : after.services()) {
+            if (!service.getRemoved()) {
+                after.currentRevision(service).ifPresent(
+                        revision -> isThere(after, revision.getTask(), "service " + service.getId()));
+            }
+        }
+        after.tasks().stream().filter(SimulatedFiles::needsThem)
+                .forEach(task -> isThere(after, CapacityInvariant.spec(after, task), TraceText.task(task)));
+    }
+
+    /** Content never changes under an id, and no service stays behind. */
+    private void isNew(ClusterState before, ClusterState after, NamedObject file) {
+        if (!file.hasSecret() && !file.hasConfig()) {
+            return;
+        }
+        ByteString data = file.hasSecret() ? file.getSecret().getData() : file.getConfig().getData();
+        assertThat(contents.put(file.getId(), data)).as("content of " + file.getId()).isIn(null, data);
+        if (before.objectNamed(file.getKindCase(), file.getName()).isPresent()) {
+            assertThat(after.services().stream().filter(service -> !service.getRemoved())
+                    .flatMap(service -> after.currentRevision(service).stream())
+                    .flatMap(revision -> FileReference.in(revision.getTask()))
+                    .filter(reference -> reference.isOf(file.getKindCase(), file.getName()))
+                    .map(FileReference::id)).as("versions of " + file.getName() + " in services")
+                    .allMatch(file.getId()::equals);
+        }
+    }
+
+    private void pinsTheSame(ClusterState before, Revision revision) {
+        before.revision(revision.getServiceId(), revision.getNumber()).ifPresent(old -> {
+            if (!old.getTask().getRestart().equals(revision.getTask().getRestart())) {
+                otherPolicies.add(revision.getServiceId());
+            }
+            assertThat(FileReference.in(revision.getTask())).as("files of an older revision")
+                    .containsExactlyElementsOf(FileReference.in(old.getTask()).toList());
+        });
+    }
+
+    /** A slot may have been given up by a policy that its revision has no more; only an update fills it again. */
+    boolean hadOtherPolicies(Service service) {
+        return otherPolicies.contains(service.getId());
+    }
+
+    private static void isThere(ClusterState state, TaskSpec spec, String who) {
+        assertThat(FileReference.missing(state, spec)).as("what " + who + " refers to and is gone").isEmpty();
+    }
+
+    private static boolean needsThem(Task task) {
+        return TaskStates.wanted(task) && !TaskStates.ended(task);
+    }
+
+    /** A container starts with exactly what its revision refers to. Says no if it has to fail, since nobody wants it any more. */
+    boolean start(ClusterState state, SimulatedContainer container, SentFiles sent) {
+        List<FileReference> missing = FileReference.in(container.spec)
+                .filter(reference -> sent.content(reference.id()).isEmpty())
+                .toList();
+        boolean needed = state.task(container.task.getId()).filter(SimulatedFiles::needsThem).isPresent();
+        if (needed) {
+            assertThat(missing).as("what " + container.task.getId() + " starts without").isEmpty();
+        }
+        FileReference.in(container.spec).filter(reference -> !missing.contains(reference))
+                .forEach(reference -> assertThat(sent.content(reference.id())).as("content of " + reference)
+                        .contains(contents.get(reference.id())));
+        return missing.isEmpty();
+    }
+
+    /** When nothing is on its way. */
+    static void inspect(ClusterState state, List<SimulatedAgent> agents, List<String> problems) {
+        Set<String> needed = state.services().stream()
+                .flatMap(service -> state.revisionsOf(service.getId()).stream())
+                .flatMap(revision -> FileReference.in(revision.getTask()))
+                .map(FileReference::id)
+                .collect(Collectors.toSet());
+        Stream.of(KindCase.SECRET, KindCase.CONFIG).flatMap(kind -> state.objects(kind).stream())
+                .filter(file -> file.getSuperseded() && !needed.contains(file.getId()))
+                .forEach(file -> problems.add("an older version of " + file.getName() + " is left"));
+        for (SimulatedAgent agent : agents) {
+            Set<String> used = state.tasksOnNode(agent.nodeId()).stream()
+                    .filter(SimulatedFiles::needsThem)
+                    .flatMap(task -> FileReference.in(CapacityInvariant.spec(state, task)))
+                    .map(FileReference::id)
+                    .collect(Collectors.toSet());
+            if (!agent.dead() && !used.containsAll(agent.files().ids())) {
+                problems.add(agent.nodeId() + " has secrets that none of its tasks needs");
+            }
+        }
+    }
+}

@@ -1,0 +1,231 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.AddressRange;
+import dev.mure.node.SubnetLayout;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Network;
+import dev.mure.v1.NetworkAddress;
+import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.NetworkMembership;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.Transaction;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Services in networks, in three histories of seven, and I21: nobody has a number or an address that another one has, and whoever needs one
+ * has one, of the right part. Some nodes take no part, and some networks are too small for all. Draws from a source of its own, so that the
+ * other histories do not depend on it.
+ */
+final class SimulatedNetworks {
+
+    /** From one address on each of three nodes to more than any history needs. */
+    private static final List<String> SUBNETS = List.of("10.80.0.0/28", "10.80.1.0/26", "10.81.0.0/18");
+
+    private final Random random;
+    private final boolean used;
+
+    SimulatedNetworks(long seed) {
+        used = seed % 7 < 3;
+        random = new Random(seed * 19);
+    }
+
+    boolean used() {
+        return used;
+    }
+
+    /** What an agent says of itself that was started again: now and then its machine has lost what networks need, or got it back. */
+    NodeDescription restarted(NodeDescription description) {
+        boolean able = random.nextInt(4) > 0;
+        return used ? of(description, able) : description;
+    }
+
+    /** The same of one that is replaced by the newest build. */
+    NodeDescription upgraded(NodeDescription description) {
+        return used && !description.hasNetworks() ? of(description, true) : description;
+    }
+
+    private static NodeDescription of(NodeDescription description, boolean able) {
+        if (description.getFeatureLevel() < FeatureLevel.OWN) {
+            return description.toBuilder().clearNetworks().build();
+        }
+        return description.toBuilder()
+                .setNetworks(able
+                        ? NetworkMembership.newBuilder()
+                                .setPublicKey(ByteString.copyFromUtf8(description.getHostname()))
+                        : NetworkMembership.newBuilder().setTrouble("no TUN device"))
+                .build();
+    }
+
+    /** Now and then a user makes a network, or removes one that nothing is in. */
+    Optional<List<Mutation>> change(ClusterState state) {
+        if (!used || random.nextInt(8) > 0) {
+            return Optional.empty();
+        }
+        int number = random.nextInt(SUBNETS.size());
+        Optional<NamedObject> there = state.objectNamed(KindCase.NETWORK, "net" + number);
+        if (there.isPresent()) {
+            return there.map(NamedObject::getId)
+                    .filter(id -> random.nextInt(3) == 0 && state.services()
+                            .stream()
+                            .noneMatch(service -> TaskNetworks.of(state, service).contains(id)))
+                    .map(id -> List.of(Mutation.newBuilder().setRemoveObject(id).build()));
+        }
+        Cluster.Builder cluster = state.cluster().orElseThrow().toBuilder().setMeshSubnet("10.127.240.0/20");
+        return Optional.of(List.of(Mutation.newBuilder().setPutCluster(cluster).build(),
+                Mutation.newBuilder()
+                        .setPutObject(NamedObject.newBuilder().setId("net" + number + "-" + state.index())
+                                .setName("net" + number)
+                                .setNetwork(Network.newBuilder().setSubnet(SUBNETS.get(number))))
+                        .build()));
+    }
+
+    /** A service may come into networks, or leave them. */
+    void ask(ClusterState state, TaskSpec.Builder spec) {
+        if (used && random.nextInt(3) == 0) {
+            spec.clearNetworks();
+            for (NamedObject network : state.objects(KindCase.NETWORK)) {
+                if (random.nextBoolean()) {
+                    spec.addNetworks(NetworkAttachment.newBuilder().setTarget(network.getId()));
+                }
+            }
+        }
+    }
+
+    /** It may be found by the addresses of its tasks only. */
+    void ask(Service.Builder service) {
+        if (used && service.getEndpoint().getPortsCount() == 0 && random.nextInt(3) == 0) {
+            service.clearEndpoint();
+            if (random.nextBoolean()) {
+                service.getEndpointBuilder().setMode(EndpointSpec.Mode.DNSRR);
+            }
+        }
+    }
+
+    /** Whether a node has an address in each network of a spec, whoever else gets one. */
+    static boolean hasPlace(ClusterState state, Node node, TaskSpec spec) {
+        return spec.getNetworksList().stream().map(NetworkAttachment::getTarget).allMatch(id -> {
+            Optional<SubnetLayout> parts = parts(state, id);
+            long held = state.tasksOnNode(node.getId())
+                    .stream()
+                    .filter(task -> !TaskStates.ended(task) && addressIn(id, task.getAddressesList()).isPresent())
+                    .count();
+            return parts.isPresent() && takesPart(node) && node.getMeshNumber() <= parts.get().nodes()
+            // One may be kept for updates.
+                    && held < Math.max(1, parts.get().places(node.getMeshNumber(), false).count() - 1);
+        });
+    }
+
+    private static boolean takesPart(Node node) {
+        return node.getMeshNumber() > 0 && !node.getDescription().getNetworks().getPublicKey().isEmpty();
+    }
+
+    /** I21, of every moment. */
+    void applied(ClusterState before, ClusterState after, Transaction transaction) {
+        if (!used) {
+            return;
+        }
+        Set<Integer> numbers = new HashSet<>();
+        for (Node node : after.nodes()) {
+            int number = node.getMeshNumber();
+            assertThat(number == 0 || numbers.add(number)).as("number " + number + " is one node's only").isTrue();
+            before.node(node.getId()).map(Node::getMeshNumber).filter(old -> old > 0)
+                    .ifPresent(old -> assertThat(number).as("number of " + node.getId()).isEqualTo(old));
+        }
+        Set<NetworkAddress> held = new HashSet<>();
+        for (Service service : after.services()) {
+            service.getVirtualIpsList().forEach(address -> hold(held, address, service.getId()));
+        }
+        for (Task task : after.tasks()) {
+            if (TaskStates.occupies(task)) {
+                task.getAddressesList().forEach(address -> hold(held, address, task.getId()));
+            }
+        }
+        for (Mutation mutation : transaction.getMutationsList()) {
+            if (mutation.hasAssignTask()) {
+                after.task(mutation.getAssignTask().getTaskId()).ifPresent(task -> hasItsAddresses(after, task));
+            }
+        }
+    }
+
+    private static void hold(Set<NetworkAddress> held, NetworkAddress address, String holder) {
+        assertThat(held.add(address)).as(address.getAddress() + " of " + holder + " is held by one only").isTrue();
+    }
+
+    /** One for each network of its spec, of its node's part. */
+    private static void hasItsAddresses(ClusterState state, Task task) {
+        TaskSpec spec = CapacityInvariant.spec(state, task);
+        assertThat(task.getAddressesList()).as("networks of " + TraceText.task(task))
+                .extracting(NetworkAddress::getNetworkId)
+                .containsExactlyElementsOf(
+                        spec.getNetworksList().stream().map(NetworkAttachment::getTarget).sorted().toList());
+        Node node = state.node(task.getNodeId()).orElseThrow();
+        for (NetworkAddress address : task.getAddressesList()) {
+            assertThat(takesPart(node)).as(node.getId() + " takes part in networks").isTrue();
+            AddressRange part = parts(state, address.getNetworkId()).orElseThrow().ofNode(node.getMeshNumber());
+            assertThat(part.contains(AddressRange.parse(address.getAddress()).orElseThrow()))
+                    .as(address.getAddress() + " is in " + part + " of " + node.getId()).isTrue();
+        }
+    }
+
+    /** I21, when nothing is on its way: no service has too few addresses of its own, or too many. */
+    static void inspect(ClusterState state, Service service, List<String> problems) {
+        Set<String> wanted = new TreeSet<>();
+        if (service.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR) {
+            addNetworks(state, service, service.getRevision(), wanted);
+            state.tasksOfService(service.getId())
+                    .stream()
+                    .filter(task -> !TaskStates.ended(task) || TaskStates.wanted(task))
+                    .forEach(task -> addNetworks(state, service, task.getRevision(), wanted));
+        }
+        List<String> has = service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList();
+        wanted.removeIf(network -> !has.contains(network) && isFull(state, network));
+        if (!has.equals(List.copyOf(wanted))) {
+            problems.add(service.getId() + " has virtual IPs in " + has + " instead of " + wanted);
+        }
+    }
+
+    private static void addNetworks(ClusterState state, Service service, long revision, Set<String> networks) {
+        state.revision(service.getId(), revision)
+                .ifPresent(found -> found.getTask()
+                        .getNetworksList()
+                        .forEach(network -> networks.add(network.getTarget())));
+    }
+
+    private static boolean isFull(ClusterState state, String network) {
+        Predicate<Service> has = service -> addressIn(network, service.getVirtualIpsList()).isPresent();
+        return parts(state, network).map(parts -> parts.virtualIps().size() - 2).orElse(0L) <= state.services()
+                .stream()
+                .filter(has)
+                .count();
+    }
+
+    private static Optional<SubnetLayout> parts(ClusterState state, String network) {
+        return state.object(network).flatMap(found -> AddressRange.parse(found.getNetwork().getSubnet()))
+                .map(SubnetLayout::new);
+    }
+
+    private static Optional<NetworkAddress> addressIn(String network, List<NetworkAddress> addresses) {
+        return addresses.stream().filter(address -> address.getNetworkId().equals(network)).findFirst();
+    }
+}

@@ -1,0 +1,119 @@
+package dev.mure.manager.simulator;
+
+import dev.mure.manager.doors.control.stack.StackDecisions;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+
+/**
+ * In one history of six an application is deployed again and again, taken back and removed. I23: whatever happens, it comes to an end. Draws from a
+ * source of its own, so that the other histories do not depend on it.
+ */
+final class SimulatedStacks {
+
+    private static final String NAME = "shop";
+    private static final List<String> SERVICES = List.of("shop_db", "shop_web", "shop_proxy");
+
+    /** Another name for the first service, which has the volume. */
+    private static final String RENAMED = "shop_store";
+
+    private final Trace trace;
+    private final IdSource ids;
+    private final Random random;
+    private final boolean used;
+    private final boolean withData;
+
+    SimulatedStacks(long seed, Trace trace, IdSource ids) {
+        this.trace = trace;
+        this.ids = ids;
+        used = seed % 6 == 1;
+        withData = seed % 4 == 3;
+        random = new Random(seed * 37);
+    }
+
+    /** Now and then a user wants another application. */
+    Optional<List<Mutation>> change(ClusterState state, long nowMillis) {
+        if (!used || random.nextInt(5) > 0) {
+            return Optional.empty();
+        }
+        int dice = random.nextInt(10);
+        Decision<?> decision = dice < 7
+                ? StackDecisions.deploy(deployment(), ids)
+                : dice < 9 ? StackDecisions.rollBack(NAME, ids) : StackDecisions.remove(NAME, ids);
+        try {
+            return Optional.of(decision.decide(state, nowMillis).mutations());
+        } catch (RejectedException refusal) {
+            trace.say(() -> "refused: " + refusal.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private DeployStackRequest deployment() {
+        StackSpec.Builder stack = StackSpec.newBuilder().setName(NAME);
+        String database = random.nextInt(3) == 0 ? RENAMED : SERVICES.getFirst();
+        for (int i = 0; i < SERVICES.size(); i++) {
+            if (i == 0 || random.nextInt(4) > 0) {
+                StackService.Builder service =
+                        stack.addServicesBuilder().setSpec(spec(i == 0 ? database : SERVICES.get(i)));
+                if (i == 0 && withData) {
+                    service.getSpecBuilder().getTaskBuilder().getContainerBuilder().addMountsBuilder()
+                            .setType(Mount.Type.VOLUME).setSource("shop_data").setTarget("/data");
+                }
+                if (i > 0 && random.nextBoolean()) {
+                    service.addDependsOn(database);
+                }
+            }
+        }
+        return DeployStackRequest.newBuilder().setStack(stack).setPrune(random.nextBoolean()).build();
+    }
+
+    private ServiceSpec spec(String name) {
+        SimulatedImage image = random.nextInt(3) == 0 ? SimulatedImage.any(random) : SimulatedImage.GOOD;
+        return ServiceSpec.newBuilder()
+                .setName(name)
+                .setReplicated(ReplicatedMode.newBuilder().setReplicas(1 + random.nextInt(3)))
+                .setTask(TaskSpec.newBuilder()
+                        .setContainer(ContainerSpec.newBuilder().setImage(image.tagged(random.nextInt(3)))))
+                .build();
+    }
+
+    /** What its leader does by itself. */
+    List<Mutation> progress(ClusterState state, long nowMillis) {
+        return used ? StackDecisions.progress(state, ids, nowMillis) : List.of();
+    }
+
+    boolean areUnderWay(ClusterState state) {
+        return used && StackDecisions.isAnyUnderWay(state);
+    }
+
+    /** When nothing is on its way. Whoever pauses the update of one of its services has the application wait. */
+    void inspect(ClusterState state, List<String> problems) {
+        for (NamedObject stack : state.objects(KindCase.STACK)) {
+            boolean waits = stack.getStack().getRollout().getStepsList()
+                    .stream()
+                    .map(StackStep::getServiceName)
+                    .flatMap(name -> state.serviceByName(name).stream())
+                    .anyMatch(service -> state.rollout(service.getId()).filter(RolloutStates::paused).isPresent());
+            if (areUnderWay(state) && !waits) {
+                problems.add("stack is still " + stack.getStack().getRollout().getState());
+            }
+        }
+    }
+}

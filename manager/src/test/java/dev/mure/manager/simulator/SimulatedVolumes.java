@@ -1,0 +1,175 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.storage.DataLocator;
+import dev.mure.manager.planning.storage.NodeRemoval;
+import dev.mure.manager.planning.storage.SlotRelease;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.SlotKey;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+
+/**
+ * Services with volumes, in three histories of eight, and with folders of their nodes, in two others, and I19: no slot ever starts elsewhere than where it started with its volume, unless a user
+ * asks for it. Where that was is noted anew from what agents report. Draws from a source of its own, so that the other histories do not
+ * depend on it.
+ */
+final class SimulatedVolumes {
+
+    private record Use(SlotKey slot, String volume) {}
+
+    /** Nested ones, and one that only shares a prefix. */
+    private static final List<String> PATHS = List.of("/srv", "/srv/db", "/srv/db", "/srv/db2");
+
+    private final Random random;
+    private final boolean used;
+    private final boolean directories;
+    private final Map<Use, String> homes = new HashMap<>();
+    /** Data that may be in several places, until somebody is seen to run with it. */
+    private final Set<Use> scattered = new HashSet<>();
+    /** What a user let go, once each: a task may have been prepared elsewhere by then, and the slot have gone on where it was. */
+    private final Set<Use> released = new HashSet<>();
+
+    SimulatedVolumes(long seed) {
+        used = seed % 4 == 3 || seed % 8 == 6;
+        directories = seed % 4 == 1;
+        random = new Random(seed * 17);
+    }
+
+    /** What the first tasks of a service ask for: a volume of its own or one that others have too. */
+    void ask(TaskSpec.Builder spec) {
+        if (used && random.nextInt(4) > 0) {
+            mount(spec);
+        } else if (directories && random.nextInt(4) > 0) {
+            spec.getContainerBuilder()
+                    .addMounts(Mount.newBuilder()
+                            .setType(Mount.Type.BIND)
+                            .setSource(PATHS.get(random.nextInt(PATHS.size())))
+                            .setTarget("/data"));
+        }
+    }
+
+    /** An update may ask for another one, or none. */
+    void change(TaskSpec.Builder spec) {
+        if ((used || directories) && random.nextInt(8) == 0) {
+            spec.getContainerBuilder().clearMounts();
+            spec.getPlacementBuilder().clearVolumesElsewhere();
+            ask(spec);
+        }
+    }
+
+    private void mount(TaskSpec.Builder spec) {
+        spec.getContainerBuilder()
+                .addMounts(Mount.newBuilder()
+                        .setType(Mount.Type.VOLUME)
+                        .setSource("volume" + random.nextInt(3))
+                        .setTarget("/data"));
+        if (random.nextInt(8) == 0) {
+            spec.getPlacementBuilder().setVolumesElsewhere(true);
+        }
+    }
+
+    /** Now and then a user does not want to wait for a node. */
+    Optional<List<Mutation>> release(ClusterState state) {
+        List<NamedObject> volumes = used ? state.objects(NamedObject.KindCase.VOLUME) : List.of();
+        if (volumes.isEmpty() || random.nextInt(20) > 0) {
+            return Optional.empty();
+        }
+        NamedObject volume = volumes.get(random.nextInt(volumes.size()));
+        return Optional.of(
+                List.of(Mutation.newBuilder().setPutObject(SlotRelease.of(state, volume)).build()));
+    }
+
+    /** Now and then a user removes the node that stays away, and seldom gives up its data. */
+    void removeNode(Simulation world, String nodeId) {
+        boolean release = random.nextInt(4) == 0;
+        if (random.nextInt(3) > 0) {
+            world.withLeader(leader -> leader.decideForUser((state, now) -> state.node(nodeId)
+                    .filter(node -> node.getState() == NodeState.NODE_STATE_DOWN)
+                    .map(node -> NodeRemoval.of(state, node, release))
+                    .orElseGet(List::of)));
+        }
+    }
+
+    /** What can be prepared only where an old task's data is, and not while that node is emptied. */
+    static boolean waitsForNode(ClusterState state, Task task, Task old) {
+        return task.getNodeId().isEmpty() && new DataLocator(state).of(task).isOnly(old.getNodeId())
+                && state.node(old.getNodeId())
+                        .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
+                        .isPresent();
+    }
+
+    /** A user let slots go: those that the volume does not name any more. */
+    void released(NamedObject volume) {
+        for (Use use : List.copyOf(homes.keySet())) {
+            if (use.volume.equals(volume.getName()) && volume.getVolume().getHoldersList().stream()
+                    .noneMatch(holder -> holder.getNodeId().equals(homes.get(use))
+                            && VolumeRecords.users(holder).anyMatch(use.slot::equals)
+                            && !holder.getReleasedSlotsList().contains(use.slot))) {
+                homes.remove(use);
+                released.add(use);
+            }
+        }
+    }
+
+    private static boolean mayHaveWritten(Task task) {
+        return task.getStatus().getState() == TaskState.TASK_STATE_STARTING
+                || task.getStatus().getContainer().getStarted();
+    }
+
+    /** A task was seen to start. One that was given up with its node says nothing when it is back. */
+    void observe(ClusterState after, Task was, Task task) {
+        boolean starts = mayHaveWritten(task) && !mayHaveWritten(was) && TaskStates.wanted(task);
+        TaskSpec spec = CapacityInvariant.spec(after, task);
+        if (!starts || spec.getContainer().getMountsCount() == 0) {
+            return;
+        }
+        SlotKey slot = SlotKey.newBuilder().setServiceId(task.getServiceId()).setSlot(task.getSlot()).build();
+        // Who lets a slot start anywhere, or go while its task runs, may have it in two places, until one is left; and then its data is where
+        // it ran last.
+        boolean anywhere = after.tasksOfSlot(task.getServiceId(), task.getSlot())
+                .stream()
+                .filter(other -> other.equals(task) || !TaskStates.ended(other))
+                .anyMatch(other -> !other.getOnlyNodeId().isEmpty()
+                        || (TaskStates.wanted(other) && TaskStates.running(other)
+                                && !other.getNodeId().equals(task.getNodeId()))
+                        || CapacityInvariant.spec(after, other).getPlacement().getVolumesElsewhere());
+        for (Mount mount : spec.getContainer().getMountsList()) {
+            if (mount.getType() != Mount.Type.VOLUME) {
+                continue;
+            }
+            Use use = new Use(slot, mount.getSource());
+            if (anywhere) {
+                homes.remove(use);
+                scattered.add(use);
+                continue;
+            }
+            if (scattered.contains(use) && !TaskStates.running(task)) {
+                continue;
+            }
+            scattered.remove(use);
+            String before = homes.put(use, task.getNodeId());
+            if (before != null && !before.equals(task.getNodeId()) && released.remove(use)) {
+                continue;
+            }
+            assertThat(task.getNodeId()).as("where " + TraceText.task(task) + " starts with " + mount.getSource())
+                    .isIn(before == null ? task.getNodeId() : before);
+        }
+    }
+}

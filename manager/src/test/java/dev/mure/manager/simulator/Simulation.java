@@ -1,0 +1,290 @@
+package dev.mure.manager.simulator;
+
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.Task;
+import dev.mure.v1.Transaction;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** One history: a log, its leaders, agents and clients, driven by one seed. */
+final class Simulation {
+
+    /** Longer than the default deadlines of an update and of the rollback that it may end in. */
+    private static final long CALM_MILLIS = 60 * 60 * 1000L;
+
+    private final Timeline timeline = new Timeline();
+    private final Random random;
+    private final Trace trace;
+    private final FaultMix faults;
+    private final SimulatedResources scarcity;
+    private final SimulatedJobs jobs;
+    private final JobRunInvariant jobRuns = new JobRunInvariant();
+    private final SimulatedRemovals removals;
+    private final SimulatedBuilds builds;
+    private final SimulatedVolumes volumes;
+    private final SimulatedNetworks networks;
+    private final SimulatedFiles files;
+    private final SimulatedStacks stacks;
+    private final SimulatedTraffic traffic;
+    private final ReplicatedLog log = new ReplicatedLog(timeline);
+    private final Invariants invariants;
+    private final EventReplay events = new EventReplay();
+    private final List<SimulatedAgent> agents = new ArrayList<>();
+    private final SimulatedClient client;
+    private final IdSource ids;
+    private final int mostAtOnce;
+    private Optional<SimulatedLeader> leader = Optional.empty();
+    private long term;
+    private long lastId;
+    private int counted;
+
+    Simulation(long seed, boolean traced) {
+        random = new Random(seed);
+        trace = new Trace(traced, timeline);
+        faults = new FaultMix(random);
+        scarcity = new SimulatedResources(seed);
+        jobs = new SimulatedJobs(seed);
+        removals = new SimulatedRemovals(seed);
+        // What a real leader does with thousands of slots: one to three at a time, in every other history.
+        mostAtOnce = seed % 2 == 0 ? 1_000 : 1 + new Random(seed).nextInt(3);
+        builds = new SimulatedBuilds(seed);
+        ids = () -> Integer.toString(random.nextInt(36 * 36), 36) + "x" + ++lastId;
+        volumes = new SimulatedVolumes(seed);
+        networks = new SimulatedNetworks(seed);
+        files = new SimulatedFiles(seed, trace, ids);
+        stacks = new SimulatedStacks(seed, trace, ids);
+        traffic = new SimulatedTraffic(this, seed);
+        invariants = new Invariants(trace, volumes);
+        client = new SimulatedClient(this, ids);
+        log.listen(invariants::check);
+        log.listen(removals::applied);
+        log.listen(jobRuns::applied);
+        log.listen(events::applied);
+        log.listen((before, after, transaction) -> builds.checkRise(before, after));
+        for (int i = 1; i <= 2 + random.nextInt(4); i++) {
+            agents.add(new SimulatedAgent(this, "node" + i));
+        }
+        log.listen(this::tellAgents);
+        log.listen(traffic::applied);
+        log.listen(networks::applied);
+        log.listen(files::applied);
+        log.listen((before, after, transaction) -> withLeader(SimulatedLeader::letStopsGoOn));
+        log.listen((before, after, transaction) -> withLeader(SimulatedLeader::letStacksGoOn));
+    }
+
+    /** Lives the history: trouble first, then calm. Throws when an invariant breaks. */
+    void live() {
+        elect();
+        withLeader(lead -> lead.decide((state, now) -> cluster(state)));
+        agents.forEach(SimulatedAgent::boot);
+        long trouble = 2_000L + random.nextInt(random.nextInt(4) == 0 ? 60_000 : 12_000);
+        scheduleTrouble(trouble);
+        while (timeline.step(trouble)) {
+            checkNowAndThen();
+        }
+        calmDown();
+        Quiescence quiescence = new Quiescence(this);
+        long end = timeline.now() + CALM_MILLIS;
+        while (timeline.now() < end && !quiescence.reached()) {
+            long pause = timeline.now() + 5_000;
+            timeline.runUntil(pause);
+        }
+        quiescence.check();
+        events.check(log.state());
+        if (random.nextInt(4) == 0) {
+            log.checkReplicas();
+        }
+        withLeader(SimulatedLeader::checkNothingMissed);
+    }
+
+    private void scheduleTrouble(long until) {
+        boolean unstableLeaders = random.nextBoolean();
+        boolean unstableNodes = random.nextBoolean();
+        long pace = 100L + random.nextInt(3_000);
+        for (long at = 0; at < until; at += 1 + random.nextInt((int) pace)) {
+            timeline.after(at, client::actAtRandom);
+        }
+        for (long at = 1_000; unstableLeaders && at < until; at += 1 + random.nextInt(20_000)) {
+            timeline.after(at, this::changeLeader);
+        }
+        for (long at = 1_000; unstableNodes && at < until; at += 1 + random.nextInt(15_000)) {
+            timeline.after(at, () -> agents.get(random.nextInt(agents.size())).haveTrouble());
+        }
+    }
+
+    private void calmDown() {
+        trace.say(() -> "=== the faults stop");
+        faults.stop();
+        if (leader.isEmpty()) {
+            elect();
+        }
+        for (SimulatedAgent agent : agents) {
+            agent.upgrade();
+            agent.recover();
+        }
+        // One node may stay away for good, as long as there is another.
+        if (agents.size() > 1 && random.nextInt(3) == 0) {
+            agents.getFirst().dieForGood();
+            timeline.after(10_000, () -> volumes.removeNode(this, agents.getFirst().nodeId()));
+        }
+        // Some nodes may stay out of use, as long as one is left that is none of these.
+        boolean allActive = random.nextBoolean();
+        withLeader(lead -> lead.decideForUser((state, now) -> agents.stream()
+                .filter(agent -> allActive || agent == agents.getLast())
+                .map(agent -> client.availability(state, agent.nodeId(), Node.Availability.ACTIVE))
+                .toList()));
+    }
+
+    private void changeLeader() {
+        leader.ifPresent(lead -> lead.depose(random.nextInt(lead.inFlight() + 1)));
+        leader = Optional.empty();
+        timeline.after(random.nextInt(3_000), () -> {
+            if (leader.isEmpty()) {
+                elect();
+            }
+        });
+    }
+
+    private void elect() {
+        builds.elect(log.state());
+        leader = Optional.of(new SimulatedLeader(this, ++term, ids));
+        leader.get().takeOffice();
+        traffic.elected(leader.get());
+    }
+
+    private void checkNowAndThen() {
+        if (counted != log.size() && leader.filter(SimulatedLeader::idle).isPresent()) {
+            counted = log.size();
+            invariants.checkCounters(log.state());
+        }
+        if (random.nextInt(500) == 0) {
+            withLeader(SimulatedLeader::checkNothingMissed);
+        }
+    }
+
+    /** An agent hears only of what concerns its own tasks. */
+    private void tellAgents(ClusterState before, ClusterState after, Transaction transaction) {
+        Set<String> concerned = new HashSet<>();
+        for (String task : Invariants.changedTasks(transaction)) {
+            before.task(task).map(Task::getNodeId).ifPresent(concerned::add);
+            after.task(task).map(Task::getNodeId).ifPresent(concerned::add);
+        }
+        if (transaction.getMutationsList().stream().anyMatch(Mutation::hasSettleRoutes)) {
+            before.leavingTasks().forEach(task -> concerned.add(task.getNodeId()));
+        }
+        if (!concerned.isEmpty()) {
+            for (SimulatedAgent agent : agents) {
+                if (concerned.contains(agent.nodeId())) {
+                    agent.applied(after);
+                }
+            }
+        }
+    }
+
+    private List<Mutation> cluster(ClusterState state) {
+        List<Mutation> mutations = new ArrayList<>();
+        mutations.add(Mutation.newBuilder()
+                .setPutCluster(Cluster.newBuilder()
+                        .setId("cluster")
+                        .setTaskHistoryLimit(random.nextInt(4) == 0 ? random.nextInt(3) : 5)
+                        .setNodeGrace(Durations.fromMillis(1_000 + random.nextInt(5_000))))
+                .build());
+        for (SimulatedAgent agent : agents) {
+            mutations.add(client.availability(state, agent.nodeId(), Node.Availability.ACTIVE));
+        }
+        return mutations;
+    }
+
+    /** Runs the action if there is a leader; says whether there was. */
+    boolean withLeader(Consumer<SimulatedLeader> action) {
+        leader.ifPresent(action);
+        return leader.isPresent();
+    }
+
+    Timeline timeline() {
+        return timeline;
+    }
+
+    Random random() {
+        return random;
+    }
+
+    Trace trace() {
+        return trace;
+    }
+
+    FaultMix faults() {
+        return faults;
+    }
+
+    /** Slots that come or go in one plan. */
+    int mostAtOnce() {
+        return mostAtOnce;
+    }
+
+    SimulatedJobs jobs() {
+        return jobs;
+    }
+
+    JobRunInvariant jobRuns() {
+        return jobRuns;
+    }
+
+    SimulatedRemovals removals() {
+        return removals;
+    }
+
+    SimulatedResources scarcity() {
+        return scarcity;
+    }
+
+    SimulatedBuilds builds() {
+        return builds;
+    }
+
+    SimulatedVolumes volumes() {
+        return volumes;
+    }
+
+    SimulatedNetworks networks() {
+        return networks;
+    }
+
+    SimulatedFiles files() {
+        return files;
+    }
+
+    SimulatedStacks stacks() {
+        return stacks;
+    }
+
+    SimulatedTraffic traffic() {
+        return traffic;
+    }
+
+    String story() {
+        return trace.toString();
+    }
+
+    ReplicatedLog log() {
+        return log;
+    }
+
+    List<SimulatedAgent> agents() {
+        return agents;
+    }
+
+    Invariants invariants() {
+        return invariants;
+    }
+}

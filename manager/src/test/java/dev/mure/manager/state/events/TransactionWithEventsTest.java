@@ -1,0 +1,193 @@
+package dev.mure.manager.state.events;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Timestamp;
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.CertificateRole;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.EnrolNode;
+import dev.mure.v1.Event;
+import dev.mure.v1.FileVersion;
+import dev.mure.v1.ManagerRole;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Network;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeEnrolment;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.OpenSession;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutFailure;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.SetManagerRole;
+import dev.mure.v1.SetNodeState;
+import dev.mure.v1.SetVirtualIps;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.Transaction;
+import dev.mure.v1.VolumeData;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** What users are told of what is decided, line by line as {@code docker events} prints it. */
+class TransactionWithEventsTest {
+
+    private ClusterState state = ClusterState.empty();
+
+    private List<String> eventsOf(String author, Mutation... mutations) {
+        TransactionWithEvents whole = TransactionWithEvents.of(state, Transaction.newBuilder()
+                .setClockMillis(state.clockMillis() + 1)
+                .setWallTime(Timestamp.newBuilder().setSeconds(1_700_000_000L))
+                .addAllMutations(List.of(mutations))
+                .build(), author);
+        state = whole.applied().state();
+        assertThat(state.eventsAfter(state.index() - 1).values()).as("what is kept of it")
+                .allSatisfy(kept -> assertThat(kept).hasSameSizeAs(whole.transaction().getEventsList()));
+        return whole.transaction().getEventsList().stream().map(TransactionWithEventsTest::line).toList();
+    }
+
+    private List<String> events(Mutation... mutations) {
+        return eventsOf("", mutations);
+    }
+
+    private static String line(Event event) {
+        return event.getType() + ' ' + event.getAction() + ' ' + event.getId() + event.getAttributesList().stream()
+                .map(attribute -> attribute.getKey() + '=' + attribute.getValue())
+                .collect(Collectors.joining(", ", " (", ")"));
+    }
+
+    private static Mutation service(int replicas, long revision, boolean removed) {
+        return Mutation.newBuilder().setPutService(Service.newBuilder().setId("s1").setName("web")
+                .setReplicated(ReplicatedMode.newBuilder().setReplicas(replicas))
+                .setRevision(revision).setRemoved(removed)).build();
+    }
+
+    private static Mutation revision(long number, String image) {
+        return Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId("s1").setNumber(number)
+                .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage(image)))).build();
+    }
+
+    private static Mutation rollout(RolloutState progress, String message, String error) {
+        return Mutation.newBuilder().setPutRollout(Rollout.newBuilder().setServiceId("s1").setState(progress)
+                .setMessage(message).setFailure(RolloutFailure.newBuilder().setError(error))).build();
+    }
+
+    @Test
+    void ofAService() {
+        assertThat(eventsOf("admin alice", revision(1, "web:1"), service(2, 1, false)))
+                .containsExactly("service create s1 (by=admin alice, name=web)");
+        assertThat(
+                events(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("t1").setServiceId("s1")).build()))
+                .as("tasks are too many").isEmpty();
+        assertThat(
+                events(Mutation.newBuilder().setSetVirtualIps(SetVirtualIps.newBuilder().setServiceId("s1")).build()))
+                .as("nobody asked for it").isEmpty();
+        assertThat(eventsOf("admin bob", service(5, 1, false)))
+                .containsExactly("service update s1 (by=admin bob, name=web, replicas.new=5, replicas.old=2)");
+        assertThat(events(revision(2, "web:2"), service(5, 2, false)))
+                .containsExactly("service update s1 (image.new=web:2, image.old=web:1, name=web)");
+        assertThat(eventsOf("admin bob", service(5, 2, true)))
+                .containsExactly("service remove s1 (by=admin bob, name=web)");
+        assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "", ""),
+                Mutation.newBuilder().setRemoveService("s1").build())).as("it is gone for users").isEmpty();
+    }
+
+    @Test
+    void ofARollout() {
+        events(revision(1, "web:1"), service(2, 1, false));
+        assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", "")))
+                .containsExactly("service update s1 (name=web, updatestate.new=updating)");
+        assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", "one failed")))
+                .as("its progress").isEmpty();
+        assertThat(events(rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "update rolled back", "exit 1")))
+                .containsExactly("service update s1 (name=web, updatestate.error=exit 1"
+                        + ", updatestate.message=update rolled back, updatestate.new=rollback_started,"
+                        + " updatestate.old=updating)");
+        assertThat(events(rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", "x")))
+                .containsExactly("service update s1 (name=web, updatestate.new=rollback_completed,"
+                        + " updatestate.old=rollback_started)");
+    }
+
+    @Test
+    void ofANode() {
+        assertThat(events(Mutation.newBuilder().setEnrolNode(EnrolNode.newBuilder().setNodeId("n1").setName("host")
+                .setEnrolment(NodeEnrolment.newBuilder().setRole(CertificateRole.CERTIFICATE_ROLE_WORKER))).build()))
+                .containsExactly("node create n1 (name=host)");
+        Mutation session = Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n1")).build();
+        assertThat(events(session)).containsExactly("node update n1 (name=host, state.new=ready, state.old=unknown)");
+        assertThat(events(session)).as("another session of a node that is there").isEmpty();
+        assertThat(eventsOf("admin alice", Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1")
+                .setName("host").setAvailability(Node.Availability.DRAIN)).build()))
+                .containsExactly(
+                        "node update n1 (availability.new=drain, availability.old=active, by=admin alice, name=host)");
+        assertThat(events(Mutation.newBuilder().setSetNodeState(SetNodeState.newBuilder().setNodeId("n1")
+                .setState(NodeState.NODE_STATE_DOWN)).build()))
+                .containsExactly("node update n1 (name=host, state.new=down, state.old=ready)");
+        assertThat(events(role(FeatureLevel.OWN)))
+                .containsExactly("node update n1 (name=host, role.new=manager, role.old=worker)");
+        assertThat(events(Mutation.newBuilder().setRemoveNode("n1").build()))
+                .containsExactly("node remove n1 (name=host)");
+    }
+
+    private static Mutation role(int level) {
+        return Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("n1")
+                .setRole(ManagerRole.newBuilder().setFeatureLevel(level))).build();
+    }
+
+    private static Mutation object(String id, NamedObject.Builder object) {
+        return Mutation.newBuilder().setPutObject(object.setId(id)).build();
+    }
+
+    @Test
+    void ofWhatServicesReferTo() {
+        assertThat(events(object("a", NamedObject.newBuilder().setName("key").setSecret(FileVersion.newBuilder()))))
+                .containsExactly("secret create a (name=key)");
+        assertThat(events(object("b", NamedObject.newBuilder().setName("key").setSecret(FileVersion.newBuilder()))))
+                .as("another version of it").containsExactly("secret update b (name=key)");
+        assertThat(events(Mutation.newBuilder().setRemoveObject("a").build())).as("the older version").isEmpty();
+        assertThat(events(Mutation.newBuilder().setRemoveObject("b").build()))
+                .containsExactly("secret remove b (name=key)");
+        assertThat(events(object("c", NamedObject.newBuilder().setName("key").setConfig(FileVersion.newBuilder())),
+                object("d", NamedObject.newBuilder().setName("net").setNetwork(Network.newBuilder())),
+                object("e", NamedObject.newBuilder().setName("data").setVolume(VolumeData.newBuilder()))))
+                .containsExactly("config create c (name=key)", "network create d (name=net)");
+    }
+
+    /** It would pass over them, and hand on a state without. */
+    @Test
+    void nobodyKeepsAnyWhileAManagerIsOlder() {
+        Mutation node = Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("host")).build();
+        assertThat(events(node, role(FeatureLevel.OWN))).hasSize(1);
+        assertThat(events(role(6))).isEmpty();
+        assertThat(state.eventsAfter(0)).isEmpty();
+        assertThat(events(service(1, 1, false))).isEmpty();
+        assertThat(state.managersWithoutEvents()).extracting(Node::getName).containsExactly("host");
+        assertThat(events(role(FeatureLevel.OWN))).isEmpty();
+        assertThat(events(service(2, 1, false))).hasSize(1);
+    }
+
+    @Test
+    void theyAreKeptForADayAndInABoundedNumber() {
+        events(service(1, 1, false));
+        assertThat(state.eventsAfter(0)).hasSize(1);
+        Transaction next =
+                Transaction.newBuilder().setClockMillis(state.clockMillis() + Applier.EVENT_RETENTION_MILLIS + 1)
+                        .addEvents(Event.newBuilder().setId("next")).build();
+        state = Applier.applyAhead(state, next).state();
+        assertThat(state.eventsAfter(0).values()).flatExtracting(events -> events).extracting(Event::getId)
+                .containsExactly("next");
+        for (int i = 0; i < Applier.MAX_EVENTS; i++) {
+            state = Applier.applyAhead(state, next).state();
+        }
+        assertThat(state.eventsAfter(0)).hasSize(Applier.MAX_EVENTS);
+        assertThat(state.eventsAfter(0).firstKey()).isEqualTo(state.index() - Applier.MAX_EVENTS + 1);
+    }
+}

@@ -1,0 +1,127 @@
+package dev.mure.manager.state.spec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mure.manager.planning.Scenario;
+import dev.mure.spec.ExampleTask;
+import dev.mure.spec.InvalidSpecException;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Label;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Revision;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.VolumeDriver;
+import dev.mure.v1.VolumeOptions;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What a spec leaves to each of its tasks. */
+class ExpandedSpecTest {
+
+    private static ServiceSpec.Builder web(String variable, String hostname) {
+        return ServiceSpec.newBuilder()
+                .setName("web")
+                .addLabels(Label.newBuilder().setKey("team").setValue("a"))
+                .setTask(TaskSpec.newBuilder().setContainer(
+                        ContainerSpec.newBuilder().setImage("web:1").addEnv(variable).setHostname(hostname)));
+    }
+
+    @Test
+    void aTaskHasItsOwnValues() {
+        Scenario web = Scenario.nodes(2).create("web:1", 2).update(spec -> {
+            spec.getContainerBuilder()
+                    .setHostname("web-{{.Task.Slot}}")
+                    .addEnv("NAME={{.Task.Name}} on {{.Node.ID}}")
+                    .addEnv("FORMAT={{.Names}}")
+                    .addMounts(Mount.newBuilder().setType(Mount.Type.BIND)
+                            .setSource("/srv/{{.Service.Name}}/{{.Task.Slot}}")
+                            .setTarget("/{{.Node.ID}}")
+                            .setVolumeOptions(VolumeOptions.newBuilder()
+                                    .addLabels(Label.newBuilder().setKey("slot").setValue("{{.Task.Slot}}"))
+                                    .setDriverConfig(VolumeDriver.newBuilder().addOptions(
+                                            Label.newBuilder().setKey("device").setValue(":/{{.Task.Slot}}")))));
+            return spec;
+        }).settleFor(60_000);
+        ContainerSpec second = ExpandedSpec.of(web.state(), web.newest(2)).getContainer();
+        String service = web.service().getName();
+        String node = web.newest(2).getNodeId();
+        assertThat(second.getHostname()).isEqualTo("web-2");
+        assertThat(second.getEnvList()).containsExactly(
+                "NAME=" + service + ".2." + web.newest(2).getId() + " on " + node, "FORMAT={{.Names}}");
+        Mount mount = second.getMounts(0);
+        assertThat(mount.getSource()).isEqualTo("/srv/" + service + "/2");
+        assertThat(mount.getTarget()).isEqualTo("/" + node);
+        assertThat(mount.getVolumeOptions().getLabels(0).getValue()).isEqualTo("2");
+        assertThat(mount.getVolumeOptions().getDriverConfig().getOptions(0).getValue()).isEqualTo(":/2");
+    }
+
+    /** Volumes are called by it, so what runs keeps what it got. */
+    @Test
+    void aTaskOfAGlobalServiceIsNamedByItsNode() {
+        Scenario web = Scenario.nodes(1).createGlobal("web:1").settle();
+        Task task = web.newest(1);
+
+        assertThat(ExpandedSpec.value(web.state(), task, "{{.Task.Name}}")).isEqualTo("web.n1." + task.getId());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, raspberry", "true, n1"})
+    void theNodesHostnameIsItsNameButForRevisionsFromBefore(boolean byName, String expected) {
+        Scenario web = Scenario.nodes(1).machineCalled("n1", "raspberry").create("web:1", 1).settleFor(60_000);
+        web.commit(Mutation.newBuilder().setPutRevision(
+                web.state().currentRevision(web.service()).orElseThrow().toBuilder().setHostnameIsNodeName(byName)));
+        assertThat(ExpandedSpec.value(web.state(), web.newest(1), "data-{{.Node.Hostname}}"))
+                .isEqualTo("data-" + expected);
+    }
+
+    @Test
+    void anUpdateOfSomethingElseLeavesTheNodesHostnameAsItWas() {
+        TaskSpec plain = web("A=b", "").getTask();
+        TaskSpec named = web("A={{.Node.Hostname}}", "").getTask();
+        Revision fromBefore = Revision.newBuilder().setTask(named).build();
+
+        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.empty(), plain)).as("needs no newer managers").isFalse();
+        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.empty(), named)).isTrue();
+        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.of(fromBefore), named)).isFalse();
+        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.of(fromBefore.toBuilder().setTask(plain).build()), named))
+                .isTrue();
+        assertThat(ExpandedSpec.hostnameIsNodeName(
+                Optional.of(fromBefore.toBuilder().setHostnameIsNodeName(true).build()), named)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '~', value = {
+        "{{.Task.Slott}}|no field .Slott",
+        "{{.Service.Labels.none}}|its service has no such label",
+        "{{env .Task.ID}}|unknown function 'env'",
+    })
+    void whatNoTaskCouldHaveStaysWithAWarning(String value, String reason) throws InvalidSpecException {
+        ServiceSpec spec = web("A=" + value, "").build();
+        SpecValidation.check(spec);
+        ExampleTask example = ExampleTask.of(spec);
+        assertThat(example.spec()).isEqualTo(spec.getTask());
+        assertThat(example.leftAsWritten()).singleElement().asString()
+                .startsWith('"' + value + "\" stays as it is written: " + reason);
+    }
+
+    @Test
+    void aHostNameMustBePossibleWhenItIsFilledIn() throws InvalidSpecException {
+        SpecValidation.check(web("A=", "{{.Service.Name}}_{{.Task.Slot}}").build());
+        assertThatThrownBy(() -> SpecValidation.check(web("A=", "{{.Service.Name}} 1").build()))
+                .isInstanceOf(InvalidSpecException.class)
+                .hasMessageStartingWith("hostname: \"web 1\" is not a valid host name");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"A={{.Service.Labels.team}}", "A={{.Names}}", "A={{", "A={{frob}}"})
+    void otherBracesAreText(String variable) {
+        assertThat(ExampleTask.of(web(variable, "").build()).leftAsWritten()).isEmpty();
+    }
+}

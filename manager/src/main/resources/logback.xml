@@ -2,7 +2,7 @@
   <statusListener class="ch.qos.logback.core.status.NopStatusListener" />
   <!-- What is not wanted of the JDK's loggers need not come here first. -->
   <contextListener class="ch.qos.logback.classic.jul.LevelChangePropagator" />
-  <conversionRule conversionWord="term" class="dev.mure.manager.life.start.RaftTermConverter" />
+  <conversionRule conversionWord="term" class="dev.mure.manager.lifecycle.start.RaftTermConverter" />
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>

@@ -8,7 +8,7 @@ import dev.mure.agent.runtime.docker.DockerFiles;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.runtime.docker.DockerRuntime;
 import dev.mure.agent.runtime.process.ProcessRuntime;
-import dev.mure.agent.traffic.agents.TunnelOptions;
+import dev.mure.agent.traffic.tunnel.TunnelOptions;
 import dev.mure.features.MureVersion;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.HostName;

@@ -1,7 +1,7 @@
 package dev.mure.agent;
 
-import dev.mure.agent.names.DnsServer;
-import dev.mure.agent.names.DnsTable;
+import dev.mure.agent.dns.DnsServer;
+import dev.mure.agent.dns.DnsTable;
 import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.network.NetworkTable;
 import dev.mure.agent.network.NodeNetworks;

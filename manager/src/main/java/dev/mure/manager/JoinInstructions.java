@@ -1,9 +1,9 @@
 package dev.mure.manager;
 
-import dev.mure.manager.doors.control.trust.EncryptionKeys;
-import dev.mure.manager.life.start.ManagerOptions;
+import dev.mure.manager.api.control.trust.EncryptionKeys;
+import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.replication.raft.feed.StateFeed;
-import dev.mure.manager.replication.vault.UnlockKey;
+import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.ManagerSocket;
 import dev.mure.trust.JoinToken;

@@ -1,10 +1,10 @@
 package dev.mure.manager;
 
 import com.google.protobuf.Timestamp;
-import dev.mure.manager.doors.control.stack.StackController;
-import dev.mure.manager.doors.forwarding.LeaderChangeSignal;
-import dev.mure.manager.life.joining.NewCluster;
-import dev.mure.manager.life.recovery.PostRecovery;
+import dev.mure.manager.api.control.stack.StackController;
+import dev.mure.manager.api.forwarding.LeaderChangeSignal;
+import dev.mure.manager.lifecycle.join.NewCluster;
+import dev.mure.manager.lifecycle.recovery.PostRecovery;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.orchestrator.Planners;
@@ -23,7 +23,7 @@ import dev.mure.manager.replication.leader.LeaderTask;
 import dev.mure.manager.replication.raft.LeaderTerm;
 import dev.mure.manager.replication.raft.LeadershipListener;
 import dev.mure.manager.replication.raft.RaftMember;
-import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.replication.encryption.DataKeys;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,15 +1,15 @@
 package dev.mure.manager;
 
-import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.life.joining.StandbyFile;
-import dev.mure.manager.life.start.AdvertisedAddress;
-import dev.mure.manager.life.start.LastStart;
-import dev.mure.manager.life.start.ManagerOptions;
-import dev.mure.manager.life.start.NetworkLink;
-import dev.mure.manager.life.start.UsageException;
-import dev.mure.manager.life.unlocking.UnlockKeyOption;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.lifecycle.join.StandbyFile;
+import dev.mure.manager.lifecycle.start.AdvertisedAddress;
+import dev.mure.manager.lifecycle.start.LastStart;
+import dev.mure.manager.lifecycle.start.ManagerOptions;
+import dev.mure.manager.lifecycle.start.NetworkLink;
+import dev.mure.manager.lifecycle.start.UsageException;
+import dev.mure.manager.lifecycle.unlock.UnlockKeyOption;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
-import dev.mure.manager.replication.vault.UnlockKey;
+import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.HostName;
 import dev.mure.node.NodeAddress;

@@ -2,12 +2,12 @@ package dev.mure.manager;
 
 import dev.mure.backup.PassphrasePrompt;
 import dev.mure.features.MureVersion;
-import dev.mure.manager.doors.api.Statuses;
-import dev.mure.manager.life.start.StartupException;
-import dev.mure.manager.life.start.UsageException;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.manager.lifecycle.start.UsageException;
 import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
-import dev.mure.manager.replication.raft.mends.DeserializationFilter;
+import dev.mure.manager.replication.raft.workarounds.DeserializationFilter;
 import dev.mure.node.FatalErrors;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

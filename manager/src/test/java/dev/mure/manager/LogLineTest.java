@@ -10,7 +10,7 @@ import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.ConsoleAppender;
-import dev.mure.manager.life.start.RaftTermConverter;
+import dev.mure.manager.lifecycle.start.RaftTermConverter;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;

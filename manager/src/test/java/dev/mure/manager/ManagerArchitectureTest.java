@@ -23,7 +23,7 @@ class ManagerArchitectureTest {
 
     private static final String ROOT = "dev.mure.manager";
     /** Each knows only those before it. */
-    private static final List<String> GROUPS = List.of("state", "planning", "replication", "doors", "life");
+    private static final List<String> GROUPS = List.of("state", "planning", "replication", "api", "lifecycle");
     private static final int MOST_FILES = 30;
 
     private static final JavaClasses MANAGER =
@@ -84,17 +84,17 @@ class ManagerArchitectureTest {
 
     @Test
     void theVaultKnowsNoOtherPackage() {
-        noClasses().that().resideInAPackage(in("replication.vault")).should().dependOnClassesThat(
-                resideInAnyPackage(ROOT + "..").and(resideOutsideOfPackage(in("replication.vault")))).check(MANAGER);
+        noClasses().that().resideInAPackage(in("replication.encryption")).should().dependOnClassesThat(
+                resideInAnyPackage(ROOT + "..").and(resideOutsideOfPackage(in("replication.encryption")))).check(MANAGER);
     }
 
     @Test
     void librariesStayInTheirRooms() {
         noClasses().that().resideOutsideOfPackage(in("replication.raft")).should()
                 .dependOnClassesThat().resideInAPackage("org.apache.ratis..").check(MANAGER);
-        noClasses().that().resideOutsideOfPackage(in("doors.http")).should()
+        noClasses().that().resideOutsideOfPackage(in("api.http")).should()
                 .dependOnClassesThat().resideInAPackage("org.eclipse.jetty..").check(MANAGER);
-        noClasses().that().resideOutsideOfPackage(in("doors.metrics")).should()
+        noClasses().that().resideOutsideOfPackage(in("api.metrics")).should()
                 .dependOnClassesThat().resideInAPackage("io.prometheus..").check(MANAGER);
         noClasses().that().resideInAnyPackage(in("replication.leader"), in("replication.raft")).should()
                 .dependOnClassesThat().resideInAPackage("io.grpc..").check(MANAGER);

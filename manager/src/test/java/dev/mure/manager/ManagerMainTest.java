@@ -2,7 +2,7 @@ package dev.mure.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.doors.api.TestTrust;
+import dev.mure.manager.api.common.TestTrust;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.NodeRole;

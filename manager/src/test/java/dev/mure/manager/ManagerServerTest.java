@@ -2,8 +2,8 @@ package dev.mure.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.life.joining.ManagerEnrolment;
-import dev.mure.manager.life.joining.NewCluster;
+import dev.mure.manager.lifecycle.join.ManagerEnrolment;
+import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.RandomId;
 import dev.mure.trust.CertificateAuthority;

@@ -2,8 +2,8 @@ package dev.mure.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.doors.http.RawHttp;
-import dev.mure.manager.doors.metrics.UsageMetrics;
+import dev.mure.manager.api.http.RawHttp;
+import dev.mure.manager.api.metrics.UsageMetrics;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.NodeUsage;
 import dev.mure.v1.ServiceUsage;

@@ -1,15 +1,15 @@
 package dev.mure.manager;
 
-import dev.mure.manager.doors.forwarding.ManagerChannels;
-import dev.mure.manager.doors.http.RawHttp;
-import dev.mure.manager.life.joining.ManagerEnrolment;
-import dev.mure.manager.life.joining.NewCluster;
-import dev.mure.manager.life.start.ManagerOptions;
+import dev.mure.manager.api.forwarding.ManagerChannels;
+import dev.mure.manager.api.http.RawHttp;
+import dev.mure.manager.lifecycle.join.ManagerEnrolment;
+import dev.mure.manager.lifecycle.join.NewCluster;
+import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.RaftBootstrap;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
-import dev.mure.manager.replication.raft.mends.PeerTls;
-import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.replication.raft.workarounds.PeerTls;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.ManagerSocket;
 import dev.mure.node.RandomId;

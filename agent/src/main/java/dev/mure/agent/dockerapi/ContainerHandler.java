@@ -4,7 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import dev.mure.agent.names.HostResolvers;
+import dev.mure.agent.dns.HostResolvers;
 import dev.mure.agent.runtime.docker.EngineSocket;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.mure.manager.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.features.NewFields;
-import dev.mure.manager.doors.dispatcher.SentFiles;
+import dev.mure.manager.api.dispatcher.SentFiles;
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;

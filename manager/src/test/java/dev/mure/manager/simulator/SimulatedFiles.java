@@ -3,8 +3,8 @@ package dev.mure.manager.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.doors.control.FileDecisions;
-import dev.mure.manager.doors.dispatcher.SentFiles;
+import dev.mure.manager.api.control.FileDecisions;
+import dev.mure.manager.api.dispatcher.SentFiles;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -1,10 +1,10 @@
 package dev.mure.agent.traffic.ports;
 
-import dev.mure.agent.traffic.agents.DatagramTunnelPool;
-import dev.mure.agent.traffic.agents.TunnelConnection;
-import dev.mure.agent.traffic.agents.MeshDialer;
-import dev.mure.agent.traffic.agents.TunnelDialer;
-import dev.mure.agent.traffic.agents.LocalTaskDialer;
+import dev.mure.agent.traffic.tunnel.DatagramTunnelPool;
+import dev.mure.agent.traffic.tunnel.TunnelConnection;
+import dev.mure.agent.traffic.tunnel.MeshDialer;
+import dev.mure.agent.traffic.tunnel.TunnelDialer;
+import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.datagrams.FlowEndpoint;
 import dev.mure.v1.RouteTarget;

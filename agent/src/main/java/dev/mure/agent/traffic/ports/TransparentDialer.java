@@ -1,7 +1,7 @@
 package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.network.TransparentReturnPath;
-import dev.mure.agent.traffic.agents.LocalTaskDialer;
+import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.RouteTarget;

@@ -3,7 +3,7 @@ package dev.mure.agent.traffic.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.network.TransparentReturnPath;
-import dev.mure.agent.traffic.agents.LocalTaskDialer;
+import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.node.AddressRange;
 import java.net.InetAddress;
 import java.util.Set;

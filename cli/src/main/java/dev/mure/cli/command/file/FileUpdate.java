@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
-import dev.mure.cli.command.following.FollowOptions;
+import dev.mure.cli.command.follow.FollowOptions;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.UpdateFileRequest;
 import dev.mure.v1.UpdateFileResponse;

@@ -7,7 +7,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.CommandDispatcher;
-import dev.mure.cli.command.lab.keeper.LabDaemon;
+import dev.mure.cli.command.lab.daemon.LabDaemon;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;

@@ -3,7 +3,7 @@ package dev.mure.cli.command.lab;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.lab.keeper.LabDaemon;
+import dev.mure.cli.command.lab.daemon.LabDaemon;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;

@@ -2,9 +2,9 @@ package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.lab.keeper.LabDaemon;
-import dev.mure.cli.command.lab.keeper.LabReport;
-import dev.mure.cli.command.lab.keeper.LabSocket;
+import dev.mure.cli.command.lab.daemon.LabDaemon;
+import dev.mure.cli.command.lab.daemon.LabReport;
+import dev.mure.cli.command.lab.daemon.LabSocket;
 import dev.mure.cli.process.ExitCode;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;

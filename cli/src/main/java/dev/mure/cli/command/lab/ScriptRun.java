@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.mure.cli.command.CommandDispatcher;
 import dev.mure.cli.command.lab.LabScript.Action;
 import dev.mure.cli.command.lab.LabScript.Step;
-import dev.mure.cli.command.lab.keeper.LabDaemon;
+import dev.mure.cli.command.lab.daemon.LabDaemon;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.node;
 
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.following.DetachNotice;
+import dev.mure.cli.command.follow.DetachNotice;
 import dev.mure.cli.connect.Code;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.CommandException;

@@ -3,7 +3,7 @@ package dev.mure.cli.command.rollout;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.following.FollowOptions;
+import dev.mure.cli.command.follow.FollowOptions;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.v1.Rollout;

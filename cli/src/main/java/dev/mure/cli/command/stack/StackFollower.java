@@ -2,7 +2,7 @@ package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.following.DetachNotice;
+import dev.mure.cli.command.follow.DetachNotice;
 import dev.mure.cli.format.FailureReport;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.swarm;
 
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.following.DetachNotice;
+import dev.mure.cli.command.follow.DetachNotice;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;

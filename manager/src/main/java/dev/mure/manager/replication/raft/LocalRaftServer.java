@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.mends.PeerNameResolver;
+import dev.mure.manager.replication.raft.workarounds.PeerNameResolver;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.voters.Voters;

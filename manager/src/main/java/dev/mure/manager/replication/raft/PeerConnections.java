@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.mends.PeerRpc;
-import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
+import dev.mure.manager.replication.raft.workarounds.PeerRpc;
+import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import dev.mure.manager.replication.raft.voters.Voter;
 
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.mends.PeerTls;
-import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
+import dev.mure.manager.replication.raft.workarounds.PeerTls;
+import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 
-import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.replication.encryption.DataKeys;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

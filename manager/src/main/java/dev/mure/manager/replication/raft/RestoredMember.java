@@ -7,7 +7,7 @@ import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.RatisProperties;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 
-import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.state.store.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.doors.api.SpecSamples;
+import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;

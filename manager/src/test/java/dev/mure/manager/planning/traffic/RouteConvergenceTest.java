@@ -3,7 +3,7 @@ package dev.mure.manager.planning.traffic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.doors.api.FakeState;
+import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;

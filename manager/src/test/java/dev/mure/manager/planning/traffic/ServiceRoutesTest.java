@@ -2,7 +2,7 @@ package dev.mure.manager.planning.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.doors.api.FakeState;
+import dev.mure.manager.api.common.FakeState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.IngressPort;

@@ -6,7 +6,7 @@ import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotFile;
-import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.UnsupportedEntryException;
 import dev.mure.v1.Batch;

@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.raft.disk.RaftSettings;
-import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
+import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

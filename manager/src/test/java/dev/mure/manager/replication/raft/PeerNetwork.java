@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.mure.manager.replication.raft.mends.PeerOnlyFilter;
+import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Objects;

@@ -2,11 +2,11 @@ package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.raft.disk.EntryCodec;
 
-import dev.mure.manager.replication.vault.DataKey;
-import dev.mure.manager.replication.vault.DataKeys;
-import dev.mure.manager.replication.vault.KeyLock;
-import dev.mure.manager.replication.vault.KeyRing;
-import dev.mure.manager.replication.vault.LogCipher;
+import dev.mure.manager.replication.encryption.DataKey;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.KeyLock;
+import dev.mure.manager.replication.encryption.KeyRing;
+import dev.mure.manager.replication.encryption.LogCipher;
 import java.security.SecureRandom;
 import java.util.List;
 

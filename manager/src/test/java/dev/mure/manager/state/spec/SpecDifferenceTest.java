@@ -3,7 +3,7 @@ package dev.mure.manager.state.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.doors.api.SpecSamples;
+import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecDifference;
 import dev.mure.v1.IngressPort;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.Duration;
 import com.google.protobuf.TextFormat;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.doors.api.SpecSamples;
+import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.spec.InvalidSpecException;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecLimits;

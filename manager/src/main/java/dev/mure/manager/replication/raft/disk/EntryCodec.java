@@ -1,9 +1,9 @@
 package dev.mure.manager.replication.raft.disk;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.mure.manager.replication.vault.IntegrityException;
-import dev.mure.manager.replication.vault.KeyMissingException;
-import dev.mure.manager.replication.vault.LogCipher;
+import dev.mure.manager.replication.encryption.IntegrityException;
+import dev.mure.manager.replication.encryption.KeyMissingException;
+import dev.mure.manager.replication.encryption.LogCipher;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.UnsupportedEntryException;
 import dev.mure.v1.Batch;

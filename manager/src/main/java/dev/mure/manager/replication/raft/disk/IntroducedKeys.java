@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft.disk;
 
-import dev.mure.manager.replication.vault.DataKey;
+import dev.mure.manager.replication.encryption.DataKey;
 import dev.mure.manager.state.store.TransactionResult;
 import dev.mure.v1.Batch;
 import dev.mure.v1.BeginDataKey;

@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft.disk;
 
-import dev.mure.manager.replication.vault.DataKeys;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.state.store.ClusterState;
 import java.io.File;
 import java.io.IOException;

@@ -1,0 +1,133 @@
+package dev.mure.agent.dns;
+
+import dev.mure.node.AddressRange;
+import dev.mure.v1.Mesh;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers questions for names over UDP and TCP. Until it is told {@link DnsTable} it knows nobody, and so answers nobody. */
+public final class DnsServer implements AutoCloseable {
+
+    static final int PORT = 53;
+
+    private static final Logger log = LoggerFactory.getLogger(DnsServer.class);
+
+    /** An address may have come, another program may have let go of the port, and the machine may have other name servers. */
+    private static final Duration LOOK = Duration.ofSeconds(1);
+
+    private record Opening(InetSocketAddress address, boolean tcp) {}
+
+    private final int port;
+    private final Supplier<List<InetSocketAddress>> machineServers;
+    private final EventLoopGroup loops =
+            new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("names", true), NioIoHandler.newFactory());
+    private final DnsResolver resolver = new DnsResolver(this::names, this::others);
+    private final Set<Opening> wanted = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean started = new AtomicBoolean();
+    private final Semaphore changes = new Semaphore(0);
+    private final Thread thread = Thread.ofVirtual().name("name-server").unstarted(this::run);
+    // Only its thread.
+    private final Set<Opening> open = new HashSet<>();
+    private final Set<Opening> failing = new HashSet<>();
+
+    private volatile DnsTable names = DnsTable.of(Mesh.getDefaultInstance(), List.of(), List.of());
+    private volatile List<InetSocketAddress> machine = List.of();
+
+    /** Does nothing yet. */
+    public DnsServer() {
+        this(PORT, new HostResolvers(Path.of("/etc/resolv.conf")));
+    }
+
+    /** @param machineServers may block, and is asked again and again */
+    DnsServer(int port, Supplier<List<InetSocketAddress>> machineServers) {
+        this.port = port;
+        this.machineServers = machineServers;
+    }
+
+    /** From now on it answers by these. */
+    public void follow(DnsTable now) {
+        names = now;
+    }
+
+    /** Listens there as soon as the machine has that address and nobody else has the port. Again is harmless. Does not block. */
+    public void listenAt(String address) {
+        InetSocketAddress socket = new InetSocketAddress(InetAddress.ofLiteral(address), port);
+        if (wanted.addAll(List.of(new Opening(socket, false), new Opening(socket, true)))) {
+            if (started.compareAndSet(false, true)) {
+                thread.start();
+            }
+            changes.release();
+        }
+    }
+
+    private DnsTable names() {
+        return names;
+    }
+
+    /** Never ourselves, nor an agent that would ask us: a question could go round for ever. */
+    private List<InetSocketAddress> others() {
+        return machine.stream().filter(server -> !wanted.contains(new Opening(server, false))
+                && AddressRange.parse(server.getAddress().getHostAddress()).filter(names::isOurs).isEmpty()).toList();
+    }
+
+    private void run() {
+        try {
+            while (true) {
+                machine = machineServers.get();
+                for (Opening opening : wanted) {
+                    if (!open.contains(opening)) {
+                        open(opening);
+                    }
+                }
+                boolean _ = changes.tryAcquire(LOOK.toMillis(), TimeUnit.MILLISECONDS);
+                changes.drainPermits();
+            }
+        } catch (InterruptedException e) {
+            log.debug("No more names are answered");
+        }
+    }
+
+    private void open(Opening opening) throws InterruptedException {
+        ChannelFuture bound = (opening.tcp()
+                ? new ServerBootstrap().group(loops).channel(NioServerSocketChannel.class)
+                        .childHandler(new TcpQueryHandler(resolver))
+                : new Bootstrap().group(loops).channel(NioDatagramChannel.class)
+                        .handler(new UdpQueryHandler(resolver)))
+                .bind(opening.address()).await();
+        String where = opening.address().getAddress().getHostAddress() + ":" + port + (opening.tcp() ? "/tcp" : "/udp");
+        if (bound.isSuccess()) {
+            open.add(opening);
+            failing.remove(opening);
+            log.info("Names are answered at {}", where);
+        } else if (failing.add(opening)) {
+            log.warn("Names are not answered at {}, trying on: {}", where, bound.cause().getMessage());
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+        var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+}

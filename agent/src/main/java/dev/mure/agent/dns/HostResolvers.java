@@ -1,0 +1,79 @@
+package dev.mure.agent.dns;
+
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The machine's own name servers, as its {@code /etc/resolv.conf} names them. */
+public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
+
+    private static final Logger log = LoggerFactory.getLogger(HostResolvers.class);
+
+    private final Path file;
+    private List<InetSocketAddress> known = List.of();
+
+    HostResolvers(Path file) {
+        this.file = file;
+    }
+
+    /** Reads the file; while that fails, they are those of the last time. */
+    @Override
+    public synchronized List<InetSocketAddress> get() {
+        try {
+            List<InetSocketAddress> now = parse(Files.readString(file, StandardCharsets.ISO_8859_1));
+            if (!now.equals(known)) {
+                log.info("Names of others are asked of {}", now);
+                known = now;
+            }
+        } catch (IOException e) {
+            log.debug("{} can't be read", file, e);
+        }
+        return known;
+    }
+
+    /** Returns the machine's IPv4 name servers that a container can reach; behind systemd-resolved, its upstream ones. */
+    public static List<String> forContainers() {
+        return Stream.of("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
+                .map(file -> read(Path.of(file)).stream().map(InetSocketAddress::getAddress)
+                        .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
+                        .map(InetAddress::getHostAddress).toList())
+                .filter(servers -> !servers.isEmpty())
+                .findFirst()
+                .orElse(List.of());
+    }
+
+    private static List<InetSocketAddress> read(Path file) {
+        try {
+            return parse(Files.readString(file, StandardCharsets.ISO_8859_1));
+        } catch (IOException e) {
+            log.debug("Cannot read {}", file, e);
+            return List.of();
+        }
+    }
+
+    static List<InetSocketAddress> parse(String text) {
+        return text.lines().map(line -> line.strip().split("\\s+"))
+                .filter(words -> words.length > 1 && words[0].equals("nameserver"))
+                .flatMap(words -> address(words[1]))
+                .map(address -> new InetSocketAddress(address, DnsServer.PORT))
+                .toList();
+    }
+
+    private static Stream<InetAddress> address(String text) {
+        try {
+            return Stream.of(InetAddress.ofLiteral(text));
+        } catch (IllegalArgumentException e) {
+            log.debug("Not the address of a name server: {}", text);
+            return Stream.empty();
+        }
+    }
+}

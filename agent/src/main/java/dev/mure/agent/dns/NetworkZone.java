@@ -1,0 +1,108 @@
+package dev.mure.agent.dns;
+
+import dev.mure.node.AddressRange;
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.ContainerEndpoint;
+import dev.mure.v1.MeshNetwork;
+import dev.mure.v1.NetworkAddress;
+import dev.mure.v1.Route;
+import dev.mure.v1.RouteNetwork;
+import dev.mure.v1.RouteTarget;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The names of one network.
+ *
+ * @param services
+ *            by name and alias, in lower case; services may share an alias
+ * @param containers
+ *            addresses of plain containers by name and alias, in lower case
+ * @param hosts
+ *            names by address
+ */
+record NetworkZone(String id, AddressRange range, boolean internal, Map<String, List<Member>> services,
+        Map<String, Set<String>> containers, Map<String, String> hosts) {
+
+    /** Not every name of a container fits into a DNS response. */
+    private static final Pattern HOST_NAME = Pattern.compile("(?=.{1,253}$)[\\w-]{1,63}(\\.[\\w-]{1,63})*");
+
+    /** A service in this network. */
+    record Member(Route route, RouteNetwork network) {
+
+        Stream<String> addresses(ServiceDnsName query) {
+            return switch (query.kind()) {
+                case SERVICE -> network.getVirtualIp().isEmpty()
+                        ? addresses(route.getTargetsList())
+                        : Stream.of(network.getVirtualIp());
+                case TASKS -> addresses(route.getTargetsList());
+                case SLOT -> {
+                    List<RouteTarget> ready = route.getTargetsList().stream().filter(query::matches).toList();
+                    yield addresses(ready.isEmpty()
+                            ? route.getStartingList().stream().filter(query::matches).toList()
+                            : ready);
+                }
+            };
+        }
+
+        private Stream<String> addresses(List<RouteTarget> tasks) {
+            return tasks.stream().flatMap(task -> task.getAddressesList().stream())
+                    .filter(address -> address.getNetworkId().equals(network.getNetworkId()))
+                    .map(NetworkAddress::getAddress);
+        }
+    }
+
+    /** Empty if it has no range. */
+    static Optional<NetworkZone> of(MeshNetwork network, Collection<Route> routes) {
+        return AddressRange.parse(network.getNetwork().getSubnet()).map(range -> {
+            NetworkZone names = new NetworkZone(network.getId(), range, network.getNetwork().getInternal(),
+                    new HashMap<>(), new HashMap<>(), new HashMap<>());
+            routes.forEach(names::add);
+            return names;
+        });
+    }
+
+    List<Member> named(String name) {
+        return services.getOrDefault(name, List.of());
+    }
+
+    private void add(Route route) {
+        route.getNetworksList().stream().filter(network -> network.getNetworkId().equals(id))
+                .forEach(network -> add(new Member(route, network)));
+        for (AttachedContainer container : route.getContainers().getContainersList()) {
+            container.getEndpointsList().stream().filter(endpoint -> endpoint.getNetworkId().equals(id))
+                    .forEach(endpoint -> add(container.getName(), endpoint));
+        }
+    }
+
+    private void add(String container, ContainerEndpoint endpoint) {
+        Stream.concat(Stream.of(container), endpoint.getAliasesList().stream())
+                .forEach(name -> containers.computeIfAbsent(name.toLowerCase(Locale.ROOT), _ -> new TreeSet<>())
+                        .add(endpoint.getAddress()));
+        if (HOST_NAME.matcher(container).matches()) {
+            hosts.putIfAbsent(endpoint.getAddress(), container);
+        }
+    }
+
+    private void add(Member member) {
+        String service = member.route.getServiceName();
+        Stream.concat(member.route.getStartingList().stream(), member.route.getTargetsList().stream())
+                .forEach(task -> member.addresses(List.of(task)).forEach(
+                        address -> hosts.put(address, service + "." + task.getSlot() + "." + task.getTaskId())));
+        if (!member.network.getVirtualIp().isEmpty()) {
+            hosts.put(member.network.getVirtualIp(), service);
+        }
+        Stream.concat(Stream.of(service), member.network.getAliasesList().stream())
+                .map(name -> name.toLowerCase(Locale.ROOT))
+                .forEach(name -> services.computeIfAbsent(name, _ -> new ArrayList<>()).add(member));
+    }
+}

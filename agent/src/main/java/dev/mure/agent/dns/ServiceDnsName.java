@@ -1,0 +1,42 @@
+package dev.mure.agent.dns;
+
+import dev.mure.v1.RouteTarget;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * One reading of a DNS name as {@code db}, {@code tasks.db}, {@code db.1} or {@code db.1.ID}.
+ *
+ * @param service a name or an alias, in lower case
+ * @param taskId empty: any task of the slot
+ */
+record ServiceDnsName(Kind kind, String service, String slot, String taskId) {
+
+    enum Kind {
+        SERVICE, TASKS, SLOT
+    }
+
+    private static final String TASKS = "tasks.";
+    private static final Pattern SLOT = Pattern.compile("(.+)\\.(\\d+)()");
+    private static final Pattern TASK = Pattern.compile("(.+)\\.(\\d+)\\.([^.]+)");
+
+    /** Returns all readings, the literal one first: an alias may contain dots. */
+    static List<ServiceDnsName> of(String name) {
+        List<ServiceDnsName> readings = new ArrayList<>(List.of(new ServiceDnsName(Kind.SERVICE, name, "", "")));
+        if (name.startsWith(TASKS)) {
+            readings.add(new ServiceDnsName(Kind.TASKS, name.substring(TASKS.length()), "", ""));
+        }
+        Stream.of(SLOT.matcher(name), TASK.matcher(name)).filter(Matcher::matches)
+                .forEach(found -> readings.add(
+                        new ServiceDnsName(Kind.SLOT, found.group(1), found.group(2), found.group(3))));
+        return readings;
+    }
+
+    boolean matches(RouteTarget task) {
+        return slot.equals(Integer.toString(task.getSlot()))
+                && (taskId.isEmpty() || taskId.equalsIgnoreCase(task.getTaskId()));
+    }
+}

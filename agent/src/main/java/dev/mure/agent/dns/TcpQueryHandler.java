@@ -1,0 +1,64 @@
+package dev.mure.agent.dns;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.timeout.ReadTimeoutHandler;
+import java.net.InetSocketAddress;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connections with any number of questions, each answered when its answer is there. */
+final class TcpQueryHandler extends ChannelInitializer<Channel> {
+
+    private static final Logger log = LoggerFactory.getLogger(TcpQueryHandler.class);
+
+    private static final int MAX_CONNECTIONS = 1_000;
+    private static final int IDLE_SECONDS = 10;
+
+    private final DnsResolver resolver;
+    private final AtomicInteger connections = new AtomicInteger();
+
+    TcpQueryHandler(DnsResolver resolver) {
+        this.resolver = resolver;
+    }
+
+    @Override
+    protected void initChannel(Channel channel) {
+        var _ = channel.closeFuture().addListener(_ -> connections.decrementAndGet());
+        if (connections.incrementAndGet() > MAX_CONNECTIONS) {
+            var _ = channel.close();
+            return;
+        }
+        channel.pipeline().addLast(new ReadTimeoutHandler(IDLE_SECONDS, TimeUnit.SECONDS));
+        DnsTcpFraming.add(channel.pipeline());
+        channel.pipeline().addLast(new Questions());
+    }
+
+    private final class Questions extends SimpleChannelInboundHandler<ByteBuf> {
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf question) {
+            if (!context.channel().isWritable()) { // Who asks on without reading answers would fill our memory.
+                var _ = context.close();
+                return;
+            }
+            resolver.answer(context.channel().eventLoop(), (InetSocketAddress) context.channel().remoteAddress(),
+                    ByteBufUtil.getBytes(question), true, answer -> {
+                        var _ = context.writeAndFlush(Unpooled.wrappedBuffer(answer));
+                    });
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            log.debug("A connection with questions for names ends", cause);
+            var _ = context.close();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package dev.mure.agent.dns;
+
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler.Sharable;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.DatagramPacket;
+import java.net.InetSocketAddress;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A packet is a question, and its answer another one. */
+@Sharable
+final class UdpQueryHandler extends SimpleChannelInboundHandler<DatagramPacket> {
+
+    private static final Logger log = LoggerFactory.getLogger(UdpQueryHandler.class);
+
+    private final DnsResolver resolver;
+
+    UdpQueryHandler(DnsResolver resolver) {
+        this.resolver = resolver;
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+        InetSocketAddress asker = packet.sender();
+        resolver.answer(context.channel().eventLoop(), asker, ByteBufUtil.getBytes(packet.content()), false, answer -> {
+            var _ = context.writeAndFlush(new DatagramPacket(Unpooled.wrappedBuffer(answer), asker));
+        });
+    }
+
+    /** The socket is for all askers, so it stays. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        log.warn("A question for a name has no answer", cause);
+    }
+}

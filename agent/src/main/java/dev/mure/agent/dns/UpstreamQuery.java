@@ -1,0 +1,87 @@
+package dev.mure.agent.dns;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufHolder;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
+
+/** A question to one server. Its socket is its own, so that nobody can guess where to send a false answer. */
+final class UpstreamQuery {
+
+    private final byte[] query;
+    private final CompletableFuture<byte[]> response = new CompletableFuture<>();
+    private final Channel channel;
+
+    UpstreamQuery(EventLoop loop, InetSocketAddress server, byte[] query, boolean tcp) {
+        this.query = query;
+        Bootstrap bootstrap = new Bootstrap().group(loop).handler(new ChannelInitializer<Channel>() {
+            @Override
+            protected void initChannel(Channel made) {
+                if (tcp) {
+                    DnsTcpFraming.add(made.pipeline());
+                }
+                made.pipeline().addLast(new Answers());
+            }
+        });
+        ChannelFuture connected = tcp
+                ? bootstrap.channel(NioSocketChannel.class).connect(server)
+                : bootstrap.channel(NioDatagramChannel.class)
+                        .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(DnsRequest.TCP_LIMIT))
+                        .connect(server);
+        channel = connected.channel();
+        connected.addListener(done -> {
+            if (done.isSuccess()) {
+                var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(query));
+            } else {
+                response.completeExceptionally(done.cause());
+            }
+        });
+    }
+
+    /** Fails when the server is not there or ends the connection. */
+    CompletableFuture<byte[]> response() {
+        return response;
+    }
+
+    void close() {
+        var _ = channel.close();
+    }
+
+    private final class Answers extends SimpleChannelInboundHandler<Object> {
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, Object message) {
+            ByteBuf content = message instanceof ByteBufHolder packet ? packet.content() : (ByteBuf) message;
+            byte[] bytes = ByteBufUtil.getBytes(content);
+            if (DnsRequest.isResponse(bytes, query)) {
+                response.complete(bytes);
+                var _ = context.close();
+            }
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext context) {
+            response.completeExceptionally(new IOException("closed"));
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            response.completeExceptionally(cause);
+            var _ = context.close();
+        }
+    }
+}

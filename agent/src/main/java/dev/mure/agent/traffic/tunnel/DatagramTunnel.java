@@ -1,0 +1,69 @@
+package dev.mure.agent.traffic.tunnel;
+
+import dev.mure.agent.traffic.connections.ProxyChannels;
+import dev.mure.agent.traffic.datagrams.Datagram;
+import dev.mure.agent.traffic.datagrams.FlowEndpoint;
+import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
+import dev.mure.agent.traffic.datagrams.RemoteFlowEndpoint;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.ReferenceCountUtil;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** A connection to another agent's door for flows to one port of a task. Used on its event loop. */
+final class DatagramTunnel extends ChannelInboundHandlerAdapter {
+
+    private final Channel channel;
+    private final Map<Integer, FlowEndpoint> clients = new HashMap<>();
+    private int last;
+
+    private DatagramTunnel(Channel channel) {
+        this.channel = channel;
+    }
+
+    /** Takes a connection over on which such a passage was granted. */
+    static DatagramTunnel on(Channel channel) {
+        DatagramTunnel line = new DatagramTunnel(channel);
+        channel.pipeline().get(TunnelFrameDecoder.class).expectDatagrams();
+        channel.pipeline().addLast(line);
+        channel.config().setAutoRead(true);
+        return line;
+    }
+
+    Channel channel() {
+        return channel;
+    }
+
+    /** One more flow. */
+    FlowEndpoint begin(FlowEndpoint client) {
+        int number = ++last;
+        clients.put(number, client);
+        return new RemoteFlowEndpoint(channel, number, () -> end(number));
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        if (message instanceof Datagram(int flow, ByteBuf content) && clients.containsKey(flow)) {
+            clients.get(flow).take(content);
+        } else {
+            ReferenceCountUtil.release(message instanceof Datagram late ? late.content() : message);
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        List.copyOf(clients.values()).forEach(FlowEndpoint::end);
+    }
+
+    private void end(int flow) {
+        clients.remove(flow);
+        if (clients.isEmpty()) {
+            ProxyChannels.close(channel);
+        }
+    }
+}

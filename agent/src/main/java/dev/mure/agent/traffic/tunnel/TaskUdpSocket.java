@@ -1,0 +1,63 @@
+package dev.mure.agent.traffic.tunnel;
+
+import dev.mure.agent.traffic.connections.ProxyChannels;
+import dev.mure.agent.traffic.datagrams.FlowEndpoint;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.DatagramPacket;
+import java.net.PortUnreachableException;
+
+/** From where this node talks to one of its tasks for one client, so that the task can tell clients apart. Used on its event loop. */
+final class TaskUdpSocket extends SimpleChannelInboundHandler<DatagramPacket> implements FlowEndpoint {
+
+    private final Channel channel;
+    private final FlowEndpoint client;
+
+    private TaskUdpSocket(Channel channel, FlowEndpoint client) {
+        this.channel = channel;
+        this.client = client;
+    }
+
+    /** Takes over a socket that is connected with the task, and from which nothing was read yet. */
+    static FlowEndpoint on(Channel channel, FlowEndpoint client) {
+        TaskUdpSocket socket = new TaskUdpSocket(channel, client);
+        channel.pipeline().addLast(socket);
+        channel.config().setAutoRead(true);
+        return socket;
+    }
+
+    @Override
+    public void take(ByteBuf datagram) {
+        var _ = channel.writeAndFlush(datagram).addListener((ChannelFuture sent) -> {
+            if (!sent.isSuccess()) {
+                fail(sent.cause());
+            }
+        });
+    }
+
+    @Override
+    public void end() {
+        ProxyChannels.close(channel);
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+        client.take(packet.content().retain());
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        fail(cause);
+    }
+
+    /** Nobody listens there any more; anything else costs one datagram. */
+    private void fail(Throwable cause) {
+        if (cause instanceof PortUnreachableException) {
+            client.end();
+        }
+    }
+}

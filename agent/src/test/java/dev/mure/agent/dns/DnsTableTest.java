@@ -1,0 +1,225 @@
+package dev.mure.agent.dns;
+
+import static dev.mure.agent.dns.TestNetworks.at;
+import static dev.mure.agent.dns.TestNetworks.in;
+import static dev.mure.agent.dns.TestNetworks.route;
+import static dev.mure.agent.dns.TestNetworks.task;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.ContainerEndpoint;
+import dev.mure.v1.Mesh;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DnsTableTest {
+
+    private static final String IN_SHOP = "127.64.1.2";
+    private static final String IN_SHOP_AND_VAULT = "127.65.1.2";
+    private static final String IN_VAULT = "127.65.1.9";
+
+    private final DnsTable names = new TestNetworks()
+            .network("shop", "127.64.0.0/18", false)
+            .network("vault", "127.65.0.0/18", true)
+            .service(route("shop_db", in("shop", "127.64.0.5", "db"))
+                    .addTargets(task(1, at("shop", "127.64.1.4"))).addTargets(task(2, at("shop", "127.64.2.4"))))
+            .service(route("web", in("shop", "", "Front"))
+                    .addTargets(task(1, at("shop", "127.64.1.5"))).addTargets(task(2, at("shop", "127.64.2.5"))))
+            .service(route("keys", in("vault", "127.65.0.7", "db")).addTargets(task(1, at("vault", "127.65.1.7"))))
+            .service(route("idle", in("shop", "", "front")))
+            .service(route("asleep", in("shop", "127.64.0.6")))
+            .ownTask(at("shop", IN_SHOP))
+            .ownTask("9.9.9.9", at("shop", "127.64.1.77"))
+            .ownTask(at("shop", "127.64.1.3"), at("vault", IN_SHOP_AND_VAULT))
+            .names();
+
+    @ParameterizedTest
+    @CsvSource({
+        // A service: its virtual IP, or its tasks with DNSRR.
+        "shop_db,            127.64.0.5",
+        "db,                 127.64.0.5",
+        "DB.,                127.64.0.5",
+        "web,                127.64.1.5 127.64.2.5",
+        "front,              127.64.1.5 127.64.2.5",
+        "tasks.db,           127.64.1.4 127.64.2.4",
+        "tasks.shop_db,      127.64.1.4 127.64.2.4",
+        "tasks.web,          127.64.1.5 127.64.2.5",
+        // A task.
+        "web.2,              127.64.2.5",
+        "web.2.t2,           127.64.2.5",
+        "shop_db.1,          127.64.1.4",
+        // Without tasks.
+        "asleep,             127.64.0.6",
+        "tasks.asleep,       ''",
+        "idle,               ''",
+        // Nobody's here.
+        "web.3,              elsewhere",
+        "x.db,               elsewhere",
+        "keys,               elsewhere",
+        "example.com,        elsewhere",
+        "'',                 elsewhere",
+        // Addresses.
+        "5.0.64.127.in-addr.arpa,  is shop_db",
+        "5.2.64.127.IN-ADDR.ARPA., is web.2.t2",
+        "77.2.64.127.in-addr.arpa, unknown",
+        "7.0.65.127.in-addr.arpa,  unknown",
+        "1.0.90.127.in-addr.arpa,  unknown",
+        "8.8.8.8.in-addr.arpa,     elsewhere",
+        "999.8.8.8.in-addr.arpa,   elsewhere",
+        "64.127.in-addr.arpa,      elsewhere",
+    })
+    void whatATaskInANetworkFinds(String name, String found) {
+        assertThat(said(IN_SHOP, name)).isEqualTo(found);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // One that is in two networks, whichever address it asks from, and the first network's names count.
+        "127.65.1.2, keys,        127.65.0.7",
+        "127.64.1.3, keys,        127.65.0.7",
+        "127.65.1.2, db,          127.64.0.5",
+        "127.65.1.2, example.com, elsewhere",
+        // One whose service has name servers of its own.
+        "127.64.1.77, db,          127.64.0.5",
+        "127.64.1.77, example.com, elsewhere9.9.9.9",
+        // One that serves, on any node.
+        "127.65.1.7, keys,        127.65.0.7",
+        // One that is known by its address alone.
+        "127.65.1.9, db,          127.65.0.7",
+        "127.65.1.9, web,         unknown",
+        "127.65.1.9, example.com, unknown",
+        // Nobody of ours, a node included.
+        "127.66.1.1, db,          silence",
+        "127.90.0.1, db,          silence",
+        "fd00::1,    db,          silence",
+    })
+    void whoAsksIsKnownByTheAddress(String asker, String name, String found) {
+        assertThat(said(asker, name)).isEqualTo(found);
+    }
+
+    @Test
+    void withoutNetworksNobodyIsAnswered() {
+        DnsTable none = DnsTable.of(Mesh.getDefaultInstance(), List.of(route("web").build()), List.of());
+        assertThat(none.answer(IN_VAULT, "web")).isEqualTo(new DnsResult.Silence());
+    }
+
+    private String said(String asker, String name) {
+        return said(names, asker, name);
+    }
+
+    private static String said(DnsTable names, String asker, String name) {
+        return switch (names.answer(asker, name)) {
+            case DnsResult.Addresses found -> String.join(" ", found.addresses());
+            case DnsResult.Host host -> "is " + host.name();
+            case DnsResult.Unknown _ -> "unknown";
+            case DnsResult.Elsewhere(List<String> servers) -> "elsewhere" + String.join(",", servers);
+            case DnsResult.Silence _ -> "silence";
+        };
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // From prod, whose own network comes after the shared one.
+        "127.64.1.2, db,         127.65.0.1",
+        "127.64.1.2, tasks.db,   127.65.1.3",
+        "127.64.1.2, db.1,       127.65.1.3",
+        "127.64.1.2, db.2,       elsewhere",
+        "127.64.1.2, test_db,    127.64.0.2",
+        // Its own has no tasks.
+        "127.64.1.2, queue,      ''",
+        "127.64.1.2, tasks.queue, ''",
+        "127.64.1.2, queue.1,    elsewhere",
+        // Its own is in none of the caller's networks.
+        "127.64.1.2, cache,      ''",
+        // It has none of its own.
+        "127.64.1.2, mail,       127.64.0.4",
+        // From tasks of test on other nodes, ready or starting.
+        "127.64.2.3, queue,      127.64.2.5",
+        "127.64.2.3, db,         127.64.0.2",
+        "127.64.2.9, tasks.db,   127.64.2.3 127.64.2.4",
+        // From no stack.
+        "127.64.9.9, queue,      127.64.2.5",
+    })
+    void aShortNameMeansTheServiceOfTheCallersStack(String asker, String name, String found) {
+        DnsTable stacks = new TestNetworks()
+                .network("edge", "127.64.0.0/18", false)
+                .network("prod_default", "127.65.0.0/18", false)
+                .network("prod_far", "127.66.0.0/18", false)
+                .service(route("prod_app", in("edge", ""), in("prod_default", "")).setStack("prod"))
+                .service(route("prod_db", in("prod_default", "127.65.0.1", "db")).setStack("prod")
+                        .addTargets(task(1, at("prod_default", "127.65.1.3"))))
+                .service(route("prod_queue", in("edge", "", "queue")).setStack("prod"))
+                .service(route("prod_cache", in("prod_far", "127.66.0.1", "cache")).setStack("prod"))
+                .service(route("test_db", in("edge", "127.64.0.2", "db")).setStack("test")
+                        .addTargets(task(1, at("edge", "127.64.2.3"))).addTargets(task(2, at("edge", "127.64.2.4")))
+                        .addStarting(task(3, at("edge", "127.64.2.9"))))
+                .service(route("test_queue", in("edge", "", "queue")).setStack("test")
+                        .addTargets(task(1, at("edge", "127.64.2.5"))))
+                .service(route("test_cache", in("edge", "127.64.0.3", "cache")).setStack("test"))
+                .service(route("test_mail", in("edge", "127.64.0.4", "mail")).setStack("test"))
+                .ownTaskOf("prod_app", at("edge", "127.64.1.2"), at("prod_default", "127.65.1.2"))
+                .names();
+
+        assertThat(said(stacks, asker, name)).isEqualTo(found);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "db.1,       127.64.1.4",
+        "db.1.next,  127.64.1.5",
+        "db.2,       127.64.2.4",
+        "shop_db.2,  127.64.2.4",
+        "db,         127.64.1.4",
+        "tasks.db,   127.64.1.4",
+        "4.2.64.127.in-addr.arpa, is shop_db.2.t2",
+    })
+    void onlyTheNameOfASlotLeadsToAStartingTask(String name, String found) {
+        DnsTable members = new TestNetworks()
+                .network("shop", "127.64.0.0/18", false)
+                .service(route("shop_db", in("shop", "", "db"))
+                        .addTargets(task(1, at("shop", "127.64.1.4")))
+                        .addStarting(task(1, at("shop", "127.64.1.5")).toBuilder().setTaskId("next"))
+                        .addStarting(task(2, at("shop", "127.64.2.4"))))
+                .names();
+
+        assertThat(said(members, IN_SHOP, name)).isEqualTo(found);
+    }
+
+    private static AttachedContainer.Builder container(String name, String network, String address, String... aliases) {
+        return AttachedContainer.newBuilder().setName(name).addEndpoints(ContainerEndpoint.newBuilder()
+                .setNetworkId(network).setAddress(address).addAllAliases(List.of(aliases)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "127.64.1.2, plain,       127.64.2.2",
+        "127.64.1.2, CACHE,       127.64.2.2 127.64.3.2",
+        "127.64.1.2, 2.2.64.127.in-addr.arpa, is plain",
+        // A service comes first, and other networks are not seen.
+        "127.64.1.2, db,          127.64.0.5",
+        "127.64.1.2, sealed,      elsewhere",
+        // A container sees all its networks.
+        "127.64.3.2, sealed,      127.65.2.2",
+        // In an internal network, only one with another gateway looks up outside names.
+        "127.65.2.2, example.com, unknown",
+        "127.65.2.3, example.com, elsewhere",
+    })
+    void plainContainersHaveNames(String asker, String name, String found) {
+        DnsTable all = new TestNetworks()
+                .network("shop", "127.64.0.0/18", false)
+                .network("vault", "127.65.0.0/18", true)
+                .service(route("db", in("shop", "127.64.0.5")))
+                .service(route("").setContainers(AttachedContainers.newBuilder()
+                        .addContainers(container("plain", "shop", "127.64.2.2", "cache", "db"))
+                        .addContainers(container("both", "shop", "127.64.3.2", "cache").addEndpoints(
+                                ContainerEndpoint.newBuilder().setNetworkId("vault").setAddress("127.65.3.2")))
+                        .addContainers(container("sealed", "vault", "127.65.2.2"))
+                        .addContainers(container("proxy", "vault", "127.65.2.3").setLocalGateway(true))))
+                .names();
+
+        assertThat(said(all, asker, name)).isEqualTo(found);
+    }
+}

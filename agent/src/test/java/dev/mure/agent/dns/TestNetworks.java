@@ -1,0 +1,72 @@
+package dev.mure.agent.dns;
+
+import dev.mure.v1.Assignment;
+import dev.mure.v1.Mesh;
+import dev.mure.v1.MeshNetwork;
+import dev.mure.v1.Network;
+import dev.mure.v1.NetworkAddress;
+import dev.mure.v1.Route;
+import dev.mure.v1.RouteNetwork;
+import dev.mure.v1.RouteTarget;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Networks whose addresses a test can ask from, since all of them are the machine's own. */
+final class TestNetworks {
+
+    private final Mesh.Builder mesh = Mesh.newBuilder().setSubnet("127.90.0.0/20");
+    private final List<Route> routes = new ArrayList<>();
+    private final List<Assignment> ownTasks = new ArrayList<>();
+
+    /** The name is also its id. */
+    TestNetworks network(String name, String subnet, boolean internal) {
+        mesh.addNetworks(MeshNetwork.newBuilder().setId(name).setName(name)
+                .setNetwork(Network.newBuilder().setSubnet(subnet).setInternal(internal)));
+        return this;
+    }
+
+    TestNetworks service(Route.Builder route) {
+        routes.add(route.build());
+        return this;
+    }
+
+    TestNetworks ownTask(NetworkAddress... addresses) {
+        return ownTask("", addresses);
+    }
+
+    /** @param nameServer of its own; empty: the machine's */
+    TestNetworks ownTask(String nameServer, NetworkAddress... addresses) {
+        Assignment.Builder task = Assignment.newBuilder().addAllAddresses(List.of(addresses));
+        if (!nameServer.isEmpty()) {
+            task.getSpecBuilder().getContainerBuilder().getDnsBuilder().addNameservers(nameServer);
+        }
+        ownTasks.add(task.build());
+        return this;
+    }
+
+    TestNetworks ownTaskOf(String service, NetworkAddress... addresses) {
+        ownTasks.add(Assignment.newBuilder().setServiceId(service).addAllAddresses(List.of(addresses)).build());
+        return this;
+    }
+
+    DnsTable names() {
+        return DnsTable.of(mesh.build(), routes, ownTasks);
+    }
+
+    static Route.Builder route(String service, RouteNetwork... networks) {
+        return Route.newBuilder().setServiceId(service).setServiceName(service).addAllNetworks(List.of(networks));
+    }
+
+    static RouteNetwork in(String network, String virtualIp, String... aliases) {
+        return RouteNetwork.newBuilder().setNetworkId(network).setVirtualIp(virtualIp).addAllAliases(List.of(aliases))
+                .build();
+    }
+
+    static RouteTarget task(int slot, NetworkAddress... addresses) {
+        return RouteTarget.newBuilder().setTaskId("t" + slot).setSlot(slot).addAllAddresses(List.of(addresses)).build();
+    }
+
+    static NetworkAddress at(String network, String address) {
+        return NetworkAddress.newBuilder().setNetworkId(network).setAddress(address).build();
+    }
+}

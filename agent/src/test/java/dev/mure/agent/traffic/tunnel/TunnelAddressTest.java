@@ -1,0 +1,46 @@
+package dev.mure.agent.traffic.tunnel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.node.NodeAddress;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class TunnelAddressTest {
+
+    /** The port that it gets is 40000 if it may have any. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', nullValues = "-", textBlock = """
+            -        | -    | -             | 10.0.0.1  | 0.0.0.0:7373   | true  | 10.0.0.1:40000
+            -        | -    | -             | 127.0.0.1 | 127.0.0.1:7373 | true  | 127.0.0.1:40000
+            -        | -    | -             | fd00::1   | 0.0.0.0:7373   | true  | [fd00::1]:40000
+            my_node  | -    | -             | 10.0.0.1  | 0.0.0.0:7373   | true  | my_node:40000
+            10.0.0.2 | 7400 | -             | 10.0.0.1  | 0.0.0.0:7400   | false | 10.0.0.2:7400
+            10.0.0.2 | 7400 | 10.0.0.1:7500 | 10.0.0.1  | 10.0.0.1:7500  | false | 10.0.0.2:7400
+            -        | -    | 10.0.0.3:7500 | 10.0.0.1  | 10.0.0.3:7500  | false | 10.0.0.1:7500
+            """)
+    void whatIsNotSaidFollowsFromTheAddress(String host, Integer port, String listen, String own, String place,
+            boolean movable, String told) {
+        TunnelAddress found = TunnelAddress.of(new TunnelOptions(Optional.ofNullable(host), Optional.ofNullable(port),
+                Optional.ofNullable(listen).flatMap(NodeAddress::parse)), own, "127.0.0.1"::equals);
+        assertThat(new NodeAddress(found.host(), found.port())).hasToString(place);
+        assertThat(found.movable()).isEqualTo(movable);
+        assertThat(found.address(movable ? 40_000 : found.port())).isEqualTo(told);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', nullValues = "-", textBlock = """
+            127.0.0.1                   | -         | 127.0.0.1
+            127.0.0.1 10.0.0.1          | -         | 10.0.0.1
+            127.0.0.1 10.0.0.1          | 127.0.0.1 | 10.0.0.1
+            10.0.0.1 192.168.0.1        | -         | 10.0.0.1
+            10.0.0.1 192.168.0.1        | 192.168.0.1 | 192.168.0.1
+            10.0.0.1                    | 10.0.0.9  | 10.0.0.1
+            """)
+    void anAddressIsKeptAsLongAsItIsGood(String own, String before, String chosen) {
+        assertThat(TunnelAddress.choose(List.of(own.split(" ", -1)), Optional.ofNullable(before), "127.0.0.1"::equals))
+                .contains(chosen);
+    }
+}

@@ -1,0 +1,225 @@
+package dev.mure.agent.traffic.tunnel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.agent.network.TransparentReturnPath;
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.traffic.TestNodes;
+import dev.mure.agent.traffic.TestNodes.TestNode;
+import dev.mure.agent.traffic.TestServer;
+import dev.mure.agent.traffic.IngressProxy;
+import dev.mure.agent.traffic.connections.HalfClose;
+import dev.mure.agent.traffic.connections.IdleTracker;
+import dev.mure.agent.traffic.ports.LocalAddresses;
+import dev.mure.node.NodeAddress;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.v1.RouteTarget;
+import dev.mure.v1.Routes;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.nio.NioIoHandler;
+import java.net.Inet6Address;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Who gets in at an agent's door, and how far. */
+@Timeout(60)
+class TunnelServerTest {
+
+    private final TestNodes cluster = new TestNodes();
+    private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final EventLoop loop = loops.next();
+    private TestNode node;
+    private TestServer server;
+    private RouteTarget task;
+
+    @BeforeEach
+    void startNode() throws Exception {
+        node = cluster.node("node");
+        server = TestServer.named("a");
+        task = node.runs("a", server.address());
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get();
+        server.close();
+        cluster.close();
+    }
+
+    @Test
+    void nodesOfTheClusterReachItsTasksAtTheirPublishedPorts() throws Exception {
+        assertThat(connect(cluster.tls("other"), task, 80)).succeedsWithin(Duration.ofSeconds(10));
+    }
+
+    @Test
+    void otherPortsAreNotReached() {
+        assertThat(refusal(cluster.tls("other"), task, 22))
+                .isEqualTo("no task a with a published port 22 runs here");
+    }
+
+    @Test
+    void tasksOfOtherNodesAreNotReached() {
+        assertThat(refusal(cluster.tls("other"), task.toBuilder().setTaskId("b").build(), 80))
+                .isEqualTo("no task b with a published port 80 runs here");
+    }
+
+    @Test
+    void aNodeOfAnotherClusterIsNotLetIn() {
+        assertThat(refusal(new TestNodes().tls("other"), task, 80)).contains("not of this cluster");
+    }
+
+    @Test
+    void aRemovedNodeIsNotLetIn() {
+        node.routes.take(Routes.newBuilder().addRemovedNodeIds("other").build());
+        assertThat(refusal(cluster.tls("other"), task, 80)).isEqualTo("node other was removed from the cluster");
+        assertThat(connect(cluster.tls("third"), task, 80)).succeedsWithin(Duration.ofSeconds(10));
+    }
+
+    /** Another node may have got its address. */
+    @Test
+    void aConnectionForOneNodeIsNotGivenToAnother() {
+        assertThat(refusal(cluster.tls("other"), task.toBuilder().setNodeId("gone").build(), 80))
+                .isEqualTo("node node answers at " + task.getTrafficAddress());
+    }
+
+    @Test
+    void nobodyIsLetInWithoutACertificate() throws Exception {
+        SSLContext context = SSLContext.getInstance(NodeTls.PROTOCOL);
+        context.init(null,
+                new TrustManager[]{cluster.tls("x").accepting(Set.of(NodeRole.values()))},
+                new SecureRandom());
+        NodeAddress address = NodeAddress.parse(task.getTrafficAddress()).orElseThrow();
+        try (SSLSocket socket =
+                (SSLSocket) context.getSocketFactory().createSocket(address.host(), address.port())) {
+            assertThat(catchThrowable(() -> {
+                socket.startHandshake();
+                socket.getInputStream().read();
+            })).hasMessageContaining("certificate_required");
+        }
+    }
+
+    @Test
+    void whoSpeaksNoTlsIsSentAway() throws Exception {
+        NodeAddress address = NodeAddress.parse(task.getTrafficAddress()).orElseThrow();
+        try (Socket socket = new Socket(address.host(), address.port())) {
+            socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+            assertThat(socket.getInputStream().readAllBytes()).hasSizeLessThan(100);
+        }
+    }
+
+    @Test
+    void aDoorMayHaveAnIpv6Address() throws Exception {
+        assumeThat(LocalAddresses.of("lo").stream().anyMatch(Inet6Address.class::isInstance)).isTrue();
+        NodeTls tls = cluster.tls("six");
+        LocalTaskDialer tasks = new LocalTaskDialer((id, _, _) -> Optional.of(new ContainerRef(id, id)),
+                (_, _, _) -> Optional.of(server.address()), _ -> Set.of());
+        try (IngressProxy traffic = new IngressProxy("six", tls, tasks, new TunnelOptions(Optional.of("::1"), Optional.empty(),
+                Optional.empty()), List::of, TransparentReturnPath.NONE)) {
+            traffic.start();
+            assertThat(traffic.address()).startsWith("[::1]:");
+            RouteTarget target = task.toBuilder().setNodeId("six").setTrafficAddress(traffic.address()).build();
+            assertThat(connect(cluster.tls("other"), target, 80)).succeedsWithin(Duration.ofSeconds(10));
+        }
+    }
+
+    /** A handshake for each connection would take more of the processor than most of what is passed on. */
+    @Test
+    void aConnectionServesOnePassageAfterTheOther() throws Exception {
+        TunnelDialer agents = new TunnelDialer(TunnelTls.client(cluster.tls("other")), _ -> false);
+        Channel first = connect(agents, task, 80).get();
+        assertThat(connect(agents, task, 80).get()).isNotSameAs(first);
+        loop.submit(() -> {
+            var _ = first.writeAndFlush(HalfClose.END); // As a relay does; the task ends then, too.
+            first.config().setAutoRead(false);
+            TunnelDialer.giveBack(first);
+        }).get();
+        await().untilAsserted(() -> assertThat(connect(agents, task, 80).get()).isSameAs(first));
+    }
+
+    @Test
+    void anAgentThatEndsWaitsForWhoWasLetInBefore() throws Exception {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        node.search = () -> Thread.ofVirtual().start(() -> {
+            try {
+                node.traffic.finish(Duration.ofSeconds(50));
+                node.traffic.awaitEnd(Duration.ofSeconds(50));
+                end.complete(null);
+            } catch (InterruptedException e) {
+                end.completeExceptionally(e);
+            }
+        });
+        Channel connection = connect(cluster.tls("other"), task, 80).get();
+        assertThat(end).isNotDone();
+        connection.close().await();
+        assertThat(end).succeedsWithin(Duration.ofSeconds(10));
+    }
+
+    /** The next agent of the node has the door then, and other ones are to find it. */
+    @Test
+    void anAgentThatEndsClosesWhatNobodyUses() throws Exception {
+        TunnelDialer agents = new TunnelDialer(TunnelTls.client(cluster.tls("other")), _ -> false);
+        Channel used = connect(agents, task, 80).get();
+        Channel idle = connect(agents, task, 80).get();
+        loop.submit(() -> {
+            var _ = idle.writeAndFlush(HalfClose.END);
+            idle.config().setAutoRead(false);
+            TunnelDialer.giveBack(idle);
+        }).get();
+        node.traffic.finish(Duration.ofSeconds(10));
+        assertThat(idle.closeFuture().await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(used.isActive()).isTrue();
+    }
+
+    @Test
+    void whoKeepsSilentLongestMakesRoom() {
+        IdleTracker<EmbeddedChannel> silent = new IdleTracker<>(2);
+        EmbeddedChannel first = new EmbeddedChannel();
+        EmbeddedChannel second = new EmbeddedChannel();
+        assertThat(silent.add(first)).isEmpty();
+        assertThat(silent.add(second)).isEmpty();
+        assertThat(silent.add(new EmbeddedChannel())).contains(first);
+        silent.remove(second);
+        assertThat(silent.add(first)).isEmpty();
+    }
+
+    private String refusal(NodeTls tls, RouteTarget target, int port) {
+        try {
+            return "let in: " + connect(tls, target, port).get();
+        } catch (ExecutionException e) {
+            return String.valueOf(Objects.requireNonNull(e.getCause()).getMessage());
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private CompletableFuture<Channel> connect(NodeTls tls, RouteTarget target, int port) {
+        return connect(new TunnelDialer(TunnelTls.client(tls), _ -> false), target, port);
+    }
+
+    private CompletableFuture<Channel> connect(TunnelDialer agents, RouteTarget target, int port) {
+        return CompletableFuture.runAsync(() -> {}, loop).thenCompose(_ -> agents.connect(loop, target, port));
+    }
+}

@@ -1,0 +1,76 @@
+package dev.mure.cli.command.follow;
+
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.progress.Convergence;
+import dev.mure.cli.progress.ConvergenceGoal;
+import dev.mure.cli.progress.LineDisplay;
+import dev.mure.cli.progress.ProgressDisplay;
+import dev.mure.cli.progress.ProgressSource;
+import dev.mure.cli.progress.RolloutStoppedErrors;
+import dev.mure.cli.progress.ServiceFollower;
+import dev.mure.cli.progress.TerminalDisplay;
+import dev.mure.cli.progress.ServiceWatchSource;
+import dev.mure.v1.UpdateServiceResponse;
+
+/** What a command does after the change is made, unless {@code --detach} is given: it shows how it goes until it is over. */
+public final class FollowOptions {
+    private FollowOptions() {}
+
+    /**
+     * Follows a service whose spec was changed.
+     *
+     * @param name as the user typed it
+     */
+    public static ExitCode of(Invocation invocation, String name, UpdateServiceResponse updated) {
+        ConvergenceGoal goal = switch (updated.getEffect()) {
+            case NEW_REVISION, RESUMED -> new ConvergenceGoal.Updated(updated.getRevision());
+            case SPEC_CHANGED, UNCHANGED, UNRECOGNIZED -> new ConvergenceGoal.Stable();
+        };
+        return of(invocation, name, updated.getId(), updated.getIndex(), goal);
+    }
+
+    /**
+     * Follows a service.
+     *
+     * @param name as the user typed it
+     * @param index state index of the change
+     * @param goal what to wait for
+     */
+    public static ExitCode of(Invocation invocation, String name, String id, long index, ConvergenceGoal goal) {
+        Flags flags = invocation.flags();
+        if (flags.isSet("--detach")) {
+            return ExitCode.OK;
+        }
+        CliEnvironment environment = invocation.environment();
+        ProgressDisplay display = display(flags, environment);
+        return DetachNotice.show(environment, "mure service ps " + name, () -> {
+            try (ProgressSource source = new ServiceWatchSource(invocation.client(), id, index, environment.time())) {
+                new ServiceFollower(source, new Convergence(name, goal), display, environment.time()).follow();
+                return ExitCode.OK;
+            } catch (RolloutStoppedErrors e) {
+                return report(environment, e);
+            }
+        });
+    }
+
+    private static ExitCode report(CliEnvironment environment, RolloutStoppedErrors e) {
+        // In Docker's words, without our name before them: scripts look for them.
+        environment.err().append(e.getMessage()).append('\n');
+        for (String line : e.details()) {
+            environment.err().append(line).append('\n');
+        }
+        return e.exitCode();
+    }
+
+    private static ProgressDisplay display(Flags flags, CliEnvironment environment) {
+        if (flags.isSet("--quiet")) {
+            return ProgressDisplay.QUIET;
+        }
+        return environment.screen().isTerminal()
+                ? new TerminalDisplay(environment.out(), environment.screen().columns())
+                : new LineDisplay(environment.out());
+    }
+}

@@ -1,0 +1,126 @@
+package dev.mure.cli.command.lab.daemon;
+
+import dev.mure.cli.command.lab.fault.FaultAction;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.process.InterruptHooks;
+import dev.mure.lab.ClusterFolder;
+import dev.mure.lab.Distribution;
+import dev.mure.lab.Lab;
+import dev.mure.lab.LabFailure;
+import dev.mure.lab.LocalCluster;
+import dev.mure.node.template.TemplateObject;
+import java.io.IOException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
+
+/** A lab from its start to its end. */
+public final class LabDaemon {
+    /** The orders beside faults: how to reach the cluster. */
+    public static final String WELCOME = "welcome";
+    /** The value of {@code MURE_HOST} alone. */
+    public static final String HOSTS = "hosts";
+    public static final String STATUS = "status";
+    /** Before a fault: whether this lab has what it takes. */
+    public static final String CHECK = "check";
+    public static final String STOP = "stop";
+
+    private final LocalCluster cluster;
+    private final FaultInjector experiment;
+    private final LabResponse welcome;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+
+    private LabDaemon(LocalCluster cluster) {
+        this.cluster = cluster;
+        this.experiment = new FaultInjector(cluster);
+        this.welcome = LabReport.welcome(cluster);
+    }
+
+    /** Which lab it is to be. */
+    public record Setup(String name, int managers, int agents, Distribution distribution) {}
+
+    /**
+     * Returns when the lab was stopped.
+     *
+     * @param ready is told how to reach the cluster
+     */
+    public static void keep(Setup setup, InterruptHooks interrupts, Consumer<LabResponse> ready)
+            throws IOException, InterruptedException {
+        try (ClusterFolder directory = ClusterFolder.create(LabSocket.prefix(setup.name()));
+                InterruptHooks.Registration _ = interrupts.before(directory::close);
+                ServerSocketChannel door = new LabSocket(directory.path()).listen()) {
+            LabDaemon keeper = start(setup, directory, door);
+            ready.accept(keeper.welcome);
+            keeper.stopped.await();
+        }
+    }
+
+    /** Keeps a lab for one piece of work. If that fails the lab's files stay, since its logs say why. */
+    public static void keepDuring(Setup setup, InterruptHooks interrupts, Runnable work) throws IOException {
+        try (ClusterFolder directory = ClusterFolder.create(LabSocket.prefix(setup.name()));
+                InterruptHooks.Registration _ = interrupts.before(directory::close);
+                ServerSocketChannel door = new LabSocket(directory.path()).listen();
+                LocalCluster cluster = start(setup, directory, door).cluster) {
+            try {
+                work.run();
+                // Not killed: only a JVM that ends in order writes its AOT cache.
+                cluster.terminate();
+            } catch (CommandException | LabFailure e) {
+                if (directory.isClosed()) {
+                    throw new CommandException(ExitCode.INTERRUPTED, "interrupted");
+                }
+                directory.leaveFiles();
+                throw new CommandException(ExitCode.FAILURE, LabFailure.line(e) + "; see the logs in " + directory.path());
+            }
+        }
+    }
+
+    private static LabDaemon start(Setup setup, ClusterFolder directory, ServerSocketChannel door) {
+        // Only now that it listens, so that of two starts at the same time at least one sees the other.
+        if (LabSocket.find(setup.name()).size() > 1) {
+            throw new CommandException(ExitCode.FAILURE,
+                    "the lab '" + setup.name() + "' runs already: end it with 'mure lab stop --name "
+                            + setup.name() + "', or give this one another --name");
+        }
+        LabDaemon keeper = new LabDaemon(Lab.start(setup.managers(), setup.agents(), setup.distribution(), directory));
+        Thread.ofVirtual().start(() -> keeper.serve(door));
+        return keeper;
+    }
+
+    private void serve(ServerSocketChannel door) {
+        try {
+            while (true) {
+                SocketChannel connection = door.accept();
+                // The JVM waits for these, so whoever stopped the lab still gets the answer.
+                Thread.ofPlatform().daemon(false).start(() -> LabSocket.answer(connection, this::obey));
+            }
+        } catch (IOException e) {
+            stopped.countDown();
+        }
+    }
+
+    private LabResponse obey(List<String> order) {
+        return switch (order.getFirst()) {
+            case WELCOME -> welcome;
+            case HOSTS -> LabResponse.of(cluster.hosts(), new TemplateObject());
+            case STATUS -> experiment.status();
+            case CHECK -> {
+                experiment.check(FaultAction.parse(order.subList(1, order.size())));
+                yield LabResponse.of("", new TemplateObject());
+            }
+            case STOP -> stop();
+            default -> experiment.apply(FaultAction.parse(order));
+        };
+    }
+
+    private LabResponse stop() {
+        try (cluster) {
+            return LabReport.stopped(true);
+        } finally {
+            stopped.countDown();
+        }
+    }
+}

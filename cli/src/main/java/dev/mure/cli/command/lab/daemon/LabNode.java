@@ -1,0 +1,97 @@
+package dev.mure.cli.command.lab.daemon;
+
+import dev.mure.cli.command.lab.fault.NodeCondition;
+import dev.mure.cli.command.lab.fault.NodeCondition.Life;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureProcess;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** A node of a lab, which remembers what was done to it. */
+final class LabNode {
+    private final LocalCluster cluster;
+    private final MureProcess process;
+    private final Set<String> cutFrom = new TreeSet<>();
+    private Duration clock = Duration.ZERO;
+    private boolean diskFull;
+    /** What it means if the process is not there. */
+    private Life end = Life.CRASHED;
+    private boolean paused;
+    private int pauses;
+
+    LabNode(LocalCluster cluster, MureProcess process) {
+        this.cluster = cluster;
+        this.process = process;
+    }
+
+    String name() {
+        return process.name();
+    }
+
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
+    synchronized NodeCondition condition() {
+        Life living = paused ? Life.PAUSED : Life.RUNNING;
+        return new NodeCondition(name(), !cluster.agents().contains(process), isAlive() ? living : end,
+                new TreeSet<>(cutFrom), clock, diskFull);
+    }
+
+    synchronized void kill() {
+        process.kill();
+        end = Life.KILLED;
+        paused = false;
+    }
+
+    synchronized void restart() {
+        kill();
+        process.start();
+        end = Life.CRASHED;
+    }
+
+    /** @param time zero for no end */
+    synchronized void pause(Duration time) {
+        process.pause();
+        paused = true;
+        int pause = ++pauses;
+        if (!time.isZero()) {
+            CompletableFuture.delayedExecutor(time.toNanos(), TimeUnit.NANOSECONDS).execute(() -> resume(pause));
+        }
+    }
+
+    /** Unless a later pause has taken that one's place. */
+    private synchronized void resume(int pause) {
+        if (paused && pause == pauses && isAlive()) {
+            process.resume();
+            paused = false;
+        }
+    }
+
+    synchronized void wasCutFrom(List<String> others) {
+        cutFrom.addAll(others);
+    }
+
+    synchronized void setClock(Duration offset) {
+        cluster.clock(name()).step(offset);
+        clock = offset;
+    }
+
+    synchronized void fillDisk() {
+        cluster.disk(cluster.manager(name())).fill();
+        diskFull = true;
+        end = Life.ENDED;
+    }
+
+    /** After the cluster was healed. */
+    synchronized void heal() {
+        resume(pauses);
+        cutFrom.clear();
+        clock = Duration.ZERO;
+        diskFull = false;
+    }
+}

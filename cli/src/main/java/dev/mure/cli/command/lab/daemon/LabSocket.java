@@ -1,0 +1,139 @@
+package dev.mure.cli.command.lab.daemon;
+
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.lab.ClusterFolder;
+import dev.mure.lab.LabFailure;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+
+/** The way from commands to the process that keeps a lab: a socket in the lab's folder, which only its user may enter. */
+public record LabSocket(Path directory) {
+    /** An order may have to wait for the lab's start. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
+
+    /** What the names of a lab's folders begin with. Each start has another, so what clears away the last one can't touch it. */
+    static String prefix(String lab) {
+        return "mure-lab-" + lab + ".";
+    }
+
+    /** Those of this user's labs of that name which answer. What is left of others is removed. */
+    public static List<LabSocket> find(String lab) {
+        List<LabSocket> found = new ArrayList<>();
+        try (DirectoryStream<Path> directories =
+                Files.newDirectoryStream(ClusterFolder.PARENT.toRealPath(), prefix(lab) + "*")) {
+            for (Path directory : directories) {
+                LabSocket socket = new LabSocket(directory);
+                if (socket.isOwn() && socket.answersOrIsSwept()) {
+                    found.add(socket);
+                }
+            }
+        } catch (IOException | LabFailure e) {
+            throw new CommandException(ExitCode.FAILURE,
+                    "cannot look for labs in " + ClusterFolder.PARENT + ": " + e.getMessage());
+        }
+        return found;
+    }
+
+    private boolean isOwn() throws IOException {
+        try {
+            return Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
+                    && Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(Path.of("/proc/self")));
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    private boolean answersOrIsSwept() throws IOException {
+        try (SocketChannel _ = SocketChannel.open(address())) {
+            return true;
+        } catch (ConnectException e) {
+            ClusterFolder.sweep(directory);
+            return false;
+        } catch (SocketException e) {
+            // No socket yet, or none any more.
+            return false;
+        }
+    }
+
+    private UnixDomainSocketAddress address() {
+        return UnixDomainSocketAddress.of(directory.resolve("lab.sock"));
+    }
+
+    /** It gets its name only when it listens, lest it is taken for abandoned. */
+    ServerSocketChannel listen() throws IOException {
+        Path early = directory.resolve("new.sock");
+        ServerSocketChannel door =
+                ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(early));
+        Files.move(early, address().getPath());
+        return door;
+    }
+
+    /** Gives an order, in words without blanks. A refusal is thrown. */
+    public LabResponse ask(List<String> order) {
+        FutureTask<LabResponse> exchange = new FutureTask<>(() -> exchange(order));
+        Thread.ofPlatform().daemon().start(exchange);
+        try {
+            return exchange.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw e.getCause() instanceof CommandException refusal
+                    ? refusal
+                    : new CommandException(ExitCode.OUTCOME_UNKNOWN, "the lab in " + directory + " did not answer");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CommandException(ExitCode.INTERRUPTED, "interrupted");
+        }
+    }
+
+    private LabResponse exchange(List<String> order) throws IOException {
+        try (SocketChannel connection = SocketChannel.open(address())) {
+            new DataOutputStream(Channels.newOutputStream(connection)).writeUTF(String.join(" ", order));
+            DataInputStream in = new DataInputStream(Channels.newInputStream(connection));
+            if (!in.readBoolean()) {
+                throw new CommandException(ExitCode.FAILURE, in.readUTF());
+            }
+            return new LabResponse(in.readUTF(), in.readUTF(), in.readUTF());
+        }
+    }
+
+    /** The other end of {@link #ask}. */
+    static void answer(SocketChannel connection, Function<List<String>, LabResponse> keeper) {
+        try (connection) {
+            String order = new DataInputStream(Channels.newInputStream(connection)).readUTF();
+            DataOutputStream out = new DataOutputStream(Channels.newOutputStream(connection));
+            try {
+                LabResponse answer = keeper.apply(List.of(order.split(" ")));
+                out.writeBoolean(true);
+                out.writeUTF(answer.text());
+                out.writeUTF(answer.json());
+                out.writeUTF(answer.unseen());
+            } catch (RuntimeException | LabFailure e) {
+                out.writeBoolean(false);
+                out.writeUTF(LabFailure.line(e));
+            }
+        } catch (IOException e) {
+            // The command has gone, or only looked whether somebody is here.
+        }
+    }
+}

@@ -1,5 +1,0 @@
-/** The process that keeps a lab: it owns the cluster, does what commands order, and watches what comes of it. */
-@NullMarked
-package dev.mure.cli.command.lab.keeper;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,112 @@
+package dev.mure.manager.api.common;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SpecValidation;
+import dev.mure.trust.Certificates;
+import dev.mure.v1.RequestId;
+import dev.mure.v1.RequestRecord;
+import io.grpc.MethodDescriptor;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Makes a repeated request harmless: a request id that was decided before gets the first answer again, and one that may have been
+ * forgotten since is refused. So is one that comes with another request: its sender would take the first answer for the second's. The
+ * record's id carries the method, so that an id used for two methods means two requests.
+ */
+public final class IdempotentRequest<R extends Message> implements Decision<R> {
+
+    private static final int MAX_ID = 64;
+
+    private final String method;
+    private final RequestId id;
+    private final ByteString digest;
+    private final MethodDescriptor.Marshaller<R> answers;
+    private final Decision<R> decision;
+    private final String author;
+
+    /**
+     * A request with its decision.
+     *
+     * @param request with a {@link RequestId} in its field {@code request}
+     */
+    public <Q extends Message> IdempotentRequest(MethodDescriptor<Q, R> method, Q request, Decision<R> decision) {
+        this.method = name(method);
+        this.id = idOf(request);
+        // Here and not when it is decided, which is on the leader's one thread.
+        this.digest = id.getId().isEmpty() ? ByteString.EMPTY : digestOf(request);
+        this.answers = method.getResponseMarshaller();
+        this.decision = decision;
+        this.author = Caller.current().equals(Caller.NOBODY) ? "" : Caller.current().words();
+    }
+
+    /** Whether a request of that id was decided before, and its answer is still known. */
+    public static <Q extends Message> boolean answered(ClusterState pending, MethodDescriptor<Q, ?> method, Q request) {
+        RequestId id = idOf(request);
+        return !id.getId().isEmpty() && pending.request(key(name(method), id)).isPresent();
+    }
+
+    @Override
+    public DecisionResult<R> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        if (id.getId().isEmpty()) {
+            DecisionResult<R> decided = decision.decide(pending, nowMillis);
+            return new DecisionResult<>(decided.mutations(), decided.request(), decided.answer(), author);
+        }
+        RequestChecks.require(id.getId().length() <= MAX_ID,
+                "request id: " + SpecValidation.quoted(id.getId()) + " is longer than " + MAX_ID + " characters");
+        Optional<RequestRecord> known = pending.request(key(method, id));
+        if (known.isPresent()) {
+            requireSameRequest(known.get());
+            return DecisionResult.unchanged(answer(known.get()));
+        }
+        if (id.getFirstIndex() != 0 && Long.compareUnsigned(id.getFirstIndex(), pending.requestHorizon()) < 0) {
+            throw new RejectedException(RejectedException.Kind.OUTCOME_UNKNOWN, "outcome unknown: this request was first tried at index "
+                    + Long.toUnsignedString(id.getFirstIndex())
+                    + " and answers that old are forgotten: look whether it took effect before sending it as a new one");
+        }
+        DecisionResult<R> decided = decision.decide(pending, nowMillis);
+        RequestRecord record = RequestRecord.newBuilder()
+                .setId(key(method, id))
+                .setResponse(decided.answer().toByteString())
+                .setRequestDigest(digest)
+                .build();
+        return new DecisionResult<>(decided.mutations(), Optional.of(record), decided.answer(), author);
+    }
+
+    private void requireSameRequest(RequestRecord known) throws RejectedException {
+        RequestChecks.require(known.getRequestDigest().isEmpty() || known.getRequestDigest().equals(digest),
+                "request id: " + SpecValidation.quoted(id.getId()) + " was used for another " + method
+                        + " request: nothing was done; give each request an id of its own");
+    }
+
+    private R answer(RequestRecord record) {
+        return answers.parse(record.getResponse().newInput());
+    }
+
+    private static String name(MethodDescriptor<?, ?> method) {
+        return Objects.requireNonNull(method.getBareMethodName());
+    }
+
+    private static String key(String method, RequestId id) {
+        return method + ':' + id.getId();
+    }
+
+    private static RequestId idOf(Message request) {
+        return (RequestId) request.getField(idPart(request));
+    }
+
+    private static ByteString digestOf(Message request) {
+        return ByteString
+                .copyFrom(Certificates.sha256(request.toBuilder().clearField(idPart(request)).build().toByteArray()));
+    }
+
+    private static FieldDescriptor idPart(Message request) {
+        return request.getDescriptorForType().findFieldByName("request");
+    }
+}

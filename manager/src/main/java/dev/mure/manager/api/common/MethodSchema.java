@@ -1,0 +1,18 @@
+package dev.mure.manager.api.common;
+
+import com.google.protobuf.Descriptors;
+import io.grpc.MethodDescriptor;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+
+/** The way from gRPC's description of a method to that of the schema. */
+public final class MethodSchema {
+
+    private MethodSchema() {}
+
+    public static Descriptors.MethodDescriptor of(MethodDescriptor<?, ?> method) {
+        if (method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema) {
+            return schema.getMethodDescriptor();
+        }
+        throw new IllegalArgumentException(method.getFullMethodName() + " has no schema");
+    }
+}

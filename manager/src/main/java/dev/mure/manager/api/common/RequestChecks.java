@@ -1,0 +1,30 @@
+package dev.mure.manager.api.common;
+
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.spec.InvalidSpecException;
+
+/** Refuses requests that are wrong in themselves. */
+public final class RequestChecks {
+
+    /** A check of a spec or a part of one. */
+    @FunctionalInterface
+    public interface SpecCheck {
+        void run() throws InvalidSpecException;
+    }
+
+    private RequestChecks() {}
+
+    public static void require(boolean holds, String message) throws RejectedException {
+        if (!holds) {
+            throw new RejectedException(RejectedException.Kind.INVALID, message);
+        }
+    }
+
+    public static void requireValid(SpecCheck check) throws RejectedException {
+        try {
+            check.run();
+        } catch (InvalidSpecException e) {
+            throw new RejectedException(RejectedException.Kind.INVALID, String.valueOf(e.getMessage()));
+        }
+    }
+}

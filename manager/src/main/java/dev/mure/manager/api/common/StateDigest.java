@@ -1,0 +1,42 @@
+package dev.mure.manager.api.common;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.SnapshotRecord;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Iterator;
+
+/** Tells whether managers that applied the same have the same. */
+public final class StateDigest {
+
+    private StateDigest() {}
+
+    /**
+     * The SHA-256 of all that a snapshot of the state would hold, its index and clock too. Takes as long as writing one to memory.
+     */
+    public static ByteString of(ClusterState state) {
+        MessageDigest digest = sha256();
+        try (OutputStream out = new DigestOutputStream(OutputStream.nullOutputStream(), digest)) {
+            state.snapshotHeader().build().writeDelimitedTo(out);
+            for (Iterator<SnapshotRecord> records = state.records().iterator(); records.hasNext();) {
+                records.next().writeDelimitedTo(out);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return ByteString.copyFrom(digest.digest());
+    }
+
+    private static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
+        }
+    }
+}

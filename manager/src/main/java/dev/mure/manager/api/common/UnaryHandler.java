@@ -1,0 +1,46 @@
+package dev.mure.manager.api.common;
+
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.TimeoutException;
+
+/** Finds the answer to a call, blocking. */
+@FunctionalInterface
+public interface UnaryHandler<R> {
+
+    R find() throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException, StatusException,
+            InterruptedException;
+
+    /** Answers a call with what is found, or says why there is nothing. */
+    static <R> void answer(StreamObserver<R> out, UnaryHandler<R> answering) {
+        R found;
+        try {
+            found = answering.find();
+        } catch (RejectedException e) {
+            out.onError(Statuses.of(e));
+            return;
+        } catch (NotLeadingException e) {
+            out.onError(Statuses.of(e));
+            return;
+        } catch (OutcomeUnknownException e) {
+            out.onError(Statuses.of(e));
+            return;
+        } catch (TimeoutException e) {
+            out.onError(Statuses.of(e));
+            return;
+        } catch (StatusException | StatusRuntimeException e) {
+            out.onError(e);
+            return;
+        } catch (InterruptedException e) {
+            out.onError(Statuses.of(new OutcomeUnknownException("this manager is stopping")));
+            Thread.currentThread().interrupt();
+            return;
+        }
+        out.onNext(found);
+        out.onCompleted();
+    }
+}

@@ -1,0 +1,84 @@
+package dev.mure.manager.api.control;
+
+import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.Freshness;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.ExplainRequest;
+import dev.mure.v1.ExplainResponse;
+import dev.mure.v1.Explanation;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/** What is not as wanted. It is asked for when something is wrong, so it is answered without a leader too. */
+public final class ExplainCalls implements ControlMethods.Subject {
+
+    /** More is no explanation any more. */
+    private static final int MOST = 50;
+    /** Elections are over by then. */
+    private static final Duration LEADER_WAIT = Duration.ofSeconds(3);
+
+    private final ClusterReads reads;
+    private final LongSupplier stateClock;
+    private final Quorum quorum;
+
+    /**
+     * Those of one manager.
+     *
+     * @param stateClock the state clock in milliseconds
+     */
+    public ExplainCalls(ClusterReads reads, LongSupplier stateClock, Quorum quorum) {
+        this.reads = reads;
+        this.stateClock = stateClock;
+        this.quorum = quorum;
+    }
+
+    @Override
+    public void addTo(ControlMethods methods) {
+        methods.answer(ControlGrpc.getExplainMethod(), request -> {
+            Optional<ClusterState> current = current();
+            ClusterState state = current.orElseGet(reads::stale);
+            List<Explanation> found = found(request, state);
+            return (current.isPresent() ? Freshness.LINEARIZABLE : Freshness.stale(reads.leaderlessSince()))
+                    .on(ExplainResponse.newBuilder()
+                            .addAllExplanations(found.stream().limit(MOST).toList())
+                            .setLeftOut(Math.max(0, found.size() - MOST))
+                            .build(), state, stateClock.getAsLong());
+        });
+    }
+
+    /** Empty if no leader confirms it soon. */
+    private Optional<ClusterState> current() throws StatusException, InterruptedException {
+        Duration left = LeaderForwarding.timeLeft().dividedBy(2);
+        try {
+            return Optional.of(reads.linearizable(left.compareTo(LEADER_WAIT) < 0 ? left : LEADER_WAIT));
+        } catch (StatusException e) {
+            if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    private List<Explanation> found(ExplainRequest request, ClusterState state) throws RejectedException {
+        Explanations explanations = new Explanations(state, stateClock.getAsLong(), ManagerObserver.of(quorum, state));
+        if (request.getSubjectsCount() == 0) {
+            return explanations.all();
+        }
+        List<Explanation> found = new ArrayList<>(explanations.ofCluster());
+        for (String subject : request.getSubjectsList()) {
+            found.addAll(SubjectLookup.find(state, subject).explain(explanations));
+        }
+        return found.stream().distinct().sorted(Comparator.comparing(Explanation::getUrgency)).toList();
+    }
+}

@@ -1,0 +1,127 @@
+package dev.mure.manager.api.control;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.streams.AgentStreams;
+import dev.mure.manager.api.streams.TaskCommands;
+import dev.mure.manager.api.streams.TaskLogs;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.ReadLog;
+import dev.mure.v1.ReadLogsRequest;
+import dev.mure.v1.ReadLogsResponse;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The calls about what runs: logs, commands, connections. */
+public final class StreamCalls implements ControlMethods.Subject {
+
+    private final AppliedState state;
+    private final TaskLogs logs;
+    private final TaskCommands commands;
+
+    public StreamCalls(AppliedState state, AgentStreams agents) {
+        this.state = state;
+        this.logs = new TaskLogs(state, agents);
+        this.commands = new TaskCommands(agents, target -> running(state.current(), target));
+    }
+
+    @Override
+    public void addTo(ControlMethods methods) {
+        methods.add(ControlGrpc.getReadLogsMethod(), ServerCalls.asyncServerStreamingCall(this::readLogs));
+        methods.add(ControlGrpc.getExecMethod(), ServerCalls.asyncBidiStreamingCall(commands::exec));
+        methods.add(ControlGrpc.getForwardMethod(), ServerCalls.asyncBidiStreamingCall(commands::forward));
+    }
+
+    private void readLogs(ReadLogsRequest request, StreamObserver<ReadLogsResponse> out) {
+        try {
+            logs.read(selection(state.current(), request), request.getRange(),
+                    request.getReceivedList().stream()
+                            .collect(Collectors.toMap(ReadLog::getTaskId, ReadLog::getPosition, (_, last) -> last)),
+                    out);
+        } catch (RejectedException e) {
+            out.onError(Statuses.of(e));
+        }
+    }
+
+    private static TaskLogs.Selection selection(ClusterState state, ReadLogsRequest request) throws RejectedException {
+        if (!request.getStack().isEmpty()) {
+            RequestChecks.require(request.getTarget().isEmpty(), "target: a stack is given as well: say one of them");
+            if (servicesOf(state, request.getStack()).isEmpty()) {
+                throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such stack: " + ObjectLookup.plain(request.getStack()));
+            }
+            return new TaskLogs.Selection(at -> servicesOf(at, request.getStack()), Optional.empty());
+        }
+        Optional<Task> task = task(state, request.getTarget());
+        String service =
+                task.isPresent() ? task.get().getServiceId() : service(state, request.getTarget()).getId();
+        return new TaskLogs.Selection(_ -> List.of(service), task.map(Task::getId));
+    }
+
+    private static List<String> servicesOf(ClusterState state, String stack) {
+        return state.services()
+                .stream()
+                .filter(service -> StackLabel.names(service.getLabelsList(), stack))
+                .map(Service::getId)
+                .toList();
+    }
+
+    /** By the name of its slot, its id, or how that begins; services come first. */
+    private static Optional<Task> task(ClusterState state, String target) throws RejectedException {
+        RequestChecks.require(!target.isEmpty(), "target: say which service or task");
+        if (state.task(target).isPresent() || state.serviceByName(target).isPresent()
+                || state.service(target).isPresent()) {
+            return state.task(target);
+        }
+        Optional<Task> ofSlot = TaskLookup.bySlot(state, target);
+        if (ofSlot.isPresent()) {
+            return ofSlot;
+        }
+        List<Task> found = state.tasks().stream().filter(task -> task.getId().startsWith(target)).limit(2).toList();
+        return found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
+    }
+
+    private static Service service(ClusterState state, String target) throws RejectedException {
+        try {
+            return ObjectLookup.service(state, target);
+        } catch (RejectedException e) {
+            throw e.kind() == RejectedException.Kind.NOT_FOUND
+                    ? new RejectedException(RejectedException.Kind.NOT_FOUND, "no such task or service: " + ObjectLookup.plain(target))
+                    : e;
+        }
+    }
+
+    /** Of a service the task that has run for longest. */
+    private static Task running(ClusterState state, String target) throws RejectedException {
+        Optional<Task> one = task(state, target);
+        if (one.isPresent()) {
+            if (!runs(one.get())) {
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "task " + one.get().getId() + " is not running");
+            }
+            return one.get();
+        }
+        Service service = service(state, target);
+        return state.tasksOfService(service.getId())
+                .stream()
+                .filter(StreamCalls::runs)
+                .min(Comparator.comparingLong((Task task) -> task.getStatus().getRunningClockMillis())
+                        .thenComparingInt(Task::getSlot))
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "no task of service " + service.getName() + " is running"));
+    }
+
+    private static boolean runs(Task task) {
+        return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING
+                || task.getStatus().getState() == TaskState.TASK_STATE_STARTING;
+    }
+}

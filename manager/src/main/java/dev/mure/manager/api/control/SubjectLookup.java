@@ -1,0 +1,87 @@
+package dev.mure.manager.api.control;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Finds the service, node, stack or task that a user means by a word: by id or name, else by the beginning of an id. */
+public final class SubjectLookup {
+
+    /** Something that can be explained. */
+    public interface Subject {
+        List<Explanation> explain(Explanations explanations);
+    }
+
+    private SubjectLookup() {}
+
+    /**
+     * Of several kinds with that name the service is meant, then the node, then the stack.
+     *
+     * @throws RejectedException if there is nothing, or more than one thing
+     */
+    public static Subject find(ClusterState state, String reference) throws RejectedException {
+        RequestChecks.require(!reference.isEmpty(), "say what to explain: a service, stack, node or task");
+        Optional<Service> service = state.service(reference)
+                .or(() -> state.serviceByName(reference))
+                .or(() -> beingRemoved(state, reference));
+        if (service.isPresent()) {
+            return explanations -> explanations.of(service.get());
+        }
+        if (state.nodes().stream()
+                .anyMatch(node -> node.getId().equals(reference) || node.getName().equals(reference))) {
+            Node node = ObjectLookup.node(state, reference);
+            return explanations -> explanations.of(node);
+        }
+        Optional<NamedObject> stack = state.objectNamed(NamedObject.KindCase.STACK, reference);
+        String stackName = stack.map(NamedObject::getName).orElse(reference);
+        List<Service> members = state.services().stream()
+                .filter(member -> StackLabel.names(member.getLabelsList(), stackName))
+                .sorted(Comparator.comparing(Service::getName))
+                .toList();
+        if (stack.isPresent() || !members.isEmpty()) {
+            return explanations -> explanations.ofStack(stack, members);
+        }
+        Optional<Task> task = state.task(reference).or(() -> TaskLookup.bySlot(state, reference));
+        return task.isPresent() ? explanations -> explanations.of(task.get()) : byPrefix(state, reference);
+    }
+
+    private static Subject byPrefix(ClusterState state, String reference) throws RejectedException {
+        List<Subject> found = Stream.of(
+                state.services()
+                        .stream()
+                        .filter(service -> service.getId().startsWith(reference))
+                        .<Subject>map(service -> explanations -> explanations.of(service)),
+                state.nodes()
+                        .stream()
+                        .filter(node -> node.getId().startsWith(reference))
+                        .<Subject>map(node -> explanations -> explanations.of(node)),
+                state.tasks()
+                        .stream()
+                        .filter(task -> task.getId().startsWith(reference))
+                        .<Subject>map(task -> explanations -> explanations.of(task)))
+                .flatMap(subjects -> subjects)
+                .toList();
+        return switch (found.size()) {
+            case 0 -> throw new RejectedException(RejectedException.Kind.NOT_FOUND,
+                    "no such service, stack, node or task: " + ObjectLookup.plain(reference));
+            case 1 -> found.getFirst();
+            default -> throw new RejectedException(RejectedException.Kind.INVALID, ObjectLookup.plain(reference) + " is ambiguous ("
+                    + found.size() + " matches found): use a name or a longer part of the id");
+        };
+    }
+
+    private static Optional<Service> beingRemoved(ClusterState state, String name) {
+        return state.services().stream().filter(service -> service.getName().equals(name)).findFirst();
+    }
+}

@@ -1,0 +1,112 @@
+package dev.mure.manager.api.control.image;
+
+import dev.mure.docker.NameSuggestion;
+import dev.mure.docker.StackLabel;
+import dev.mure.node.ShellQuoting;
+import dev.mure.v1.ImageDetails;
+import dev.mure.v1.Mount;
+import dev.mure.v1.ServiceSpec;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Warns of the paths at which tasks get an anonymous volume: it starts empty with each task and is deleted with it. */
+public final class AnonymousVolumes {
+
+    /** How the reader of a warning adds a mount. */
+    private enum Syntax {
+        CREATE, UPDATE, COMPOSE_FILE
+    }
+
+    private static final String RISK = "every new task starts with an empty anonymous volume there, which is deleted"
+            + " with the task. ";
+
+    private final ServiceSpec spec;
+    private final Syntax syntax;
+
+    private AnonymousVolumes(ServiceSpec spec, Syntax syntax) {
+        this.spec = spec;
+        this.syntax = StackLabel.in(spec.getLabelsList()).isPresent() ? Syntax.COMPOSE_FILE : syntax;
+    }
+
+    /** One line per path. */
+    public static List<String> onCreate(ServiceSpec spec, ImageDetails image) {
+        return new AnonymousVolumes(spec, Syntax.CREATE).warnings(image);
+    }
+
+    /** The same for a service that exists. */
+    public static List<String> onUpdate(ServiceSpec spec, ImageDetails image) {
+        return new AnonymousVolumes(spec, Syntax.UPDATE).warnings(image);
+    }
+
+    private List<String> warnings(ImageDetails image) {
+        List<Mount> mounts = spec.getTask().getContainer().getMountsList();
+        List<String> warnings = new ArrayList<>();
+        for (Mount mount : mounts) {
+            if (isAnonymous(mount)) {
+                warnings.add("the volume at " + target(mount) + " has no name: " + RISK + fix(target(mount)));
+            }
+        }
+        List<String> declared = image.getVolumesList().stream().map(AnonymousVolumes::clean).distinct().toList();
+        Set<String> mounted = mounts.stream().map(AnonymousVolumes::target).collect(Collectors.toSet());
+        List<Mount> others = mounts.stream()
+                .filter(mount -> mount.getType() != Mount.Type.TMPFS && !isAnonymous(mount) && !mount.getReadOnly()
+                        && !declared.contains(target(mount)))
+                .toList();
+        for (String path : declared) {
+            if (!mounted.contains(path)) {
+                warnings.add("the image declares VOLUME " + path + ", and nothing is mounted at that path: " + RISK
+                        + misplaced(path, others).orElseGet(() -> fix(path)));
+            }
+        }
+        return warnings;
+    }
+
+    private static boolean isAnonymous(Mount mount) {
+        return mount.getType() != Mount.Type.BIND && mount.getType() != Mount.Type.TMPFS && mount.getSource().isEmpty();
+    }
+
+    /** A mount with a typo in its path, or one above the path, which the anonymous volume covers. */
+    private Optional<String> misplaced(String path, List<Mount> mounts) {
+        String typo = NameSuggestion.of(path, mounts.stream().map(AnonymousVolumes::target).toList());
+        return mounts.stream()
+                .filter(mount -> target(mount).equals(typo) || path.startsWith(target(mount) + '/'))
+                .findFirst()
+                .map(mount -> mount.getSource() + " is mounted at " + target(mount) + ": did you mean " + path
+                        + "? Otherwise, " + addition(path));
+    }
+
+    private String fix(String path) {
+        return "To keep the data, " + addition(path);
+    }
+
+    private String addition(String path) {
+        // A stack puts its own name before those of its volumes.
+        String prefix = StackLabel.in(spec.getLabelsList()).map(stack -> stack + '_').filter(spec.getName()::startsWith)
+                .orElse("");
+        String name = spec.getName().substring(prefix.length()) + '-'
+                + path.substring(path.lastIndexOf('/') + 1).replaceAll("[^\\w.-]", "-");
+        boolean shared = spec.getReplicated().getReplicas() > 1;
+        return switch (syntax) {
+            case COMPOSE_FILE -> "add \"" + name + ':' + path + "\" to the service's volumes and declare " + name
+                    + " under the top-level volumes"
+                    + (shared ? ", with name: \"" + prefix + name + "-{{.Task.Slot}}\"" : "");
+            case CREATE, UPDATE -> "use " + (syntax == Syntax.CREATE ? "--mount " : "--mount-add ") + ShellQuoting
+                    .quoted("type=volume,source=" + name + (shared ? "-{{.Task.Slot}}" : "") + ",target=" + path);
+        };
+    }
+
+    private static String target(Mount mount) {
+        return clean(mount.getTarget());
+    }
+
+    /** Engines compare paths without doubled and trailing slashes. */
+    private static String clean(String path) {
+        return Arrays.stream(path.split("/", -1))
+                .filter(part -> !part.isEmpty() && !part.equals("."))
+                .collect(Collectors.joining("/", "/", ""));
+    }
+}

@@ -1,0 +1,101 @@
+package dev.mure.manager.api.control.image;
+
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.node.registry.ImageName;
+import dev.mure.spec.Constraints;
+import dev.mure.spec.Platforms;
+import dev.mure.v1.ImageDetails;
+import dev.mure.v1.ImagePlatform;
+import dev.mure.v1.Node;
+import dev.mure.v1.Placement;
+import dev.mure.v1.Revision;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds the details of a request's image, and refuses an image that none of the service's nodes can run. Nodes that are down or drained count,
+ * since they may come back. Where no node meets the constraints, the service waits for one whatever its image.
+ */
+public final class ImageCheck {
+
+    /** @param details empty if nobody could tell */
+    public record Result(Optional<ImageDetails> details, Optional<String> warning) {}
+
+    private final ImageRequest request;
+    private final Placement placement;
+    private final List<Node> nodes;
+
+    private ImageCheck(ImageRequest request) {
+        this.request = request;
+        this.placement = request.task().getPlacement();
+        this.nodes = request.state().nodes().stream().filter(Node::hasDescription)
+                .filter(Constraints.of(placement)::metBy).toList();
+    }
+
+    /**
+     * Runs the check.
+     *
+     * @param digest to which the image will be pinned; may be empty
+     * @param override the flag with which the user can skip this check
+     */
+    public static Result run(ImageRequest request, String digest, ImageDetailsQuery survey, String override)
+            throws RejectedException, InterruptedException {
+        ImageCheck check = new ImageCheck(request);
+        Optional<ImageDetails> details = check.details(digest, survey);
+        List<ImagePlatform> platforms = details.map(ImageDetails::getPlatformsList).orElse(List.of());
+        check.require(platforms, override);
+        return new Result(details, check.lostNodes(platforms));
+    }
+
+    private Optional<ImageDetails> details(String digest, ImageDetailsQuery survey) throws InterruptedException {
+        ImageName named = ImageName.parse(request.task().getContainer().getImage());
+        ImageName image = digest.isEmpty() ? named : named.pinnedTo(digest);
+        Optional<Revision> unchanged = request.current()
+                .filter(current -> image.digest().isPresent() && ImageName.same(pinned(current), image.reference()));
+        // An image that has run stays as it is known, and needs no registry: its label may even be wrong.
+        if (unchanged.filter(current -> current.hasImageDetails() || current.hasStableAt()).isPresent()) {
+            return unchanged.filter(Revision::hasImageDetails).map(Revision::getImageDetails);
+        }
+        return survey.describe(image, placement, request.login());
+    }
+
+    private static String pinned(Revision revision) {
+        ImageName named = ImageName.parse(revision.getTask().getContainer().getImage());
+        return (revision.getImageDigest().isEmpty() ? named : named.pinnedTo(revision.getImageDigest())).reference();
+    }
+
+    private void require(List<ImagePlatform> ofImage, String override) throws RejectedException {
+        if (!anyNodeMeets(new Platforms(List.of(), ofImage))) {
+            throw refusal("image " + request.task().getContainer().getImage(), ofImage,
+                    "build it with 'docker build --platform " + Platforms.ofNodes(nodes.subList(0, 1))
+                            + "' (if it does run there, " + override + " skips this check)");
+        }
+        // A new service may wait for a node of its platform, as in a swarm.
+        boolean changed = request.current().filter(current -> !current.getTask().getPlacement().getPlatformsList()
+                .equals(placement.getPlatformsList())).isPresent();
+        if (changed && !anyNodeMeets(Platforms.of(placement, List.of()))) {
+            throw refusal("the service's Placement.Platforms", placement.getPlatformsList(),
+                    "use an image that is built for " + Platforms.ofNodes(nodes.subList(0, 1)));
+        }
+    }
+
+    private boolean anyNodeMeets(Platforms platforms) {
+        return nodes.isEmpty() || nodes.stream().anyMatch(platforms::metBy);
+    }
+
+    private RejectedException refusal(String subject, List<ImagePlatform> platforms, String advice) {
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, subject + " is for " + Platforms.names(platforms)
+                + ", but the nodes " + (placement.getConstraintsCount() > 0 ? "that meet the constraints " : "")
+                + "are " + Platforms.ofNodes(nodes) + "; nothing was changed: " + advice);
+    }
+
+    /** Other services move their tasks to the remaining nodes. */
+    private Optional<String> lostNodes(List<ImagePlatform> ofImage) {
+        Platforms after = Platforms.of(placement, ofImage);
+        List<Node> lost = request.current().filter(_ -> request.spec().hasGlobal()).map(Platforms::of)
+                .map(before -> nodes.stream().filter(node -> before.metBy(node) && !after.metBy(node)).toList())
+                .orElse(List.of());
+        return lost.stream().findFirst().flatMap(after::unmetBy)
+                .map(reason -> reason + ": the service stops running on the " + Platforms.ofNodes(lost) + " nodes");
+    }
+}

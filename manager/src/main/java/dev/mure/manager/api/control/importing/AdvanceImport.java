@@ -1,0 +1,42 @@
+package dev.mure.manager.api.control.importing;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.AdvanceImportResponse;
+import dev.mure.v1.Arrival;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Service;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Brings imported services to their next phase, all in one transaction. */
+record AdvanceImport(List<String> serviceIds, Arrival.Phase phase) implements Decision<AdvanceImportResponse> {
+
+    @Override
+    public DecisionResult<AdvanceImportResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        RequestChecks.require(phase == Arrival.Phase.STARTED || phase == Arrival.Phase.DONE,
+                "phase: use STARTED or DONE");
+        List<Mutation> mutations = new ArrayList<>();
+        for (String id : new TreeSet<>(serviceIds)) {
+            Service service = ObjectLookup.service(pending, id);
+            RequestChecks.require(service.hasArrival(), "service " + service.getName() + " was not imported");
+            RequestChecks.require(phase == Arrival.Phase.STARTED || !ImportPhases.isHeld(service),
+                    "service " + service.getName() + " is held: its next phase is STARTED");
+            if (service.getArrival().getPhaseValue() < phase.getNumber()) {
+                mutations.add(Mutation.newBuilder()
+                        .setPutService(service.toBuilder().setArrival(service.getArrival().toBuilder().setPhase(phase)))
+                        .build());
+            }
+        }
+        return new DecisionResult<>(mutations, Optional.empty(),
+                AdvanceImportResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+    }
+}

@@ -1,0 +1,69 @@
+package dev.mure.manager.api.control.importing;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.api.control.node.UpdateNode;
+import dev.mure.manager.api.control.object.CreateNetwork;
+import dev.mure.manager.api.control.service.CreateService;
+import dev.mure.manager.api.control.service.RequestLogin;
+import dev.mure.manager.api.control.service.ImportService;
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.control.service.RemoveService;
+import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.CreateNetworkResponse;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.PlanImportRequest;
+import dev.mure.v1.PlanImportResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Decides the requests of an import on a copy of the state, and goes on after a refusal: users want to hear all of them at once. */
+final class ImportDryRun {
+
+    private final long nowMillis;
+    private final IdSource ids;
+    private final PlanImportResponse.Builder answer = PlanImportResponse.newBuilder();
+    private ClusterState state;
+
+    ImportDryRun(ClusterState state, long nowMillis, IdSource ids) {
+        this.state = state;
+        this.nowMillis = nowMillis;
+        this.ids = ids;
+    }
+
+    PlanImportResponse of(PlanImportRequest request) {
+        request.getNodesList().forEach(node -> attempt("", new UpdateNode(node), _ -> List.of()));
+        request.getNetworksList().forEach(
+                network -> attempt("", new CreateNetwork(ids.next(), network), CreateNetworkResponse::getWarningsList));
+        request.getServicesList().forEach(this::attempt);
+        return answer.build();
+    }
+
+    private void attempt(CreateServiceRequest service) {
+        String name = service.getSpec().getName();
+        String subject = ObjectLookup.plain(name) + ": ";
+        state.serviceByName(name)
+                .filter(ImportPhases::isHeld)
+                .ifPresent(held -> attempt(subject, new RemoveService(held.getId()), _ -> List.of()));
+        CreateService creation =
+                new CreateService(ids.next(), service.getSpec(), new RequestLogin(Optional.empty()), ResolvedImage.NONE);
+        attempt(subject, new ImportService(creation, service.getArrival()), CreateServiceResponse::getWarningsList);
+    }
+
+    private <R> void attempt(String subject, Decision<R> decision, Function<R, List<String>> warnings) {
+        try {
+            DecisionResult<R> decided = decision.decide(state, nowMillis);
+            state = NextState.of(state, decided.mutations(), nowMillis);
+            warnings.apply(decided.answer()).forEach(warning -> answer.addWarnings(subject + warning));
+        } catch (RejectedException refusal) {
+            answer.addRefusals(subject + refusal.getMessage());
+        }
+    }
+}

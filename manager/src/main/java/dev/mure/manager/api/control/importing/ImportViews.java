@@ -1,0 +1,122 @@
+package dev.mure.manager.api.control.importing;
+
+import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.explain.ClosedPorts;
+import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ImportView;
+import dev.mure.v1.ImportView.Progress;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** How far imported services are. */
+final class ImportViews {
+
+    /** With the usual delays more than a minute, in which a database of the same step gets ready for its clients. */
+    private static final int CRASH_LOOP = 5;
+
+    private final ClusterState state;
+
+    ImportViews(ClusterState state) {
+        this.state = state;
+    }
+
+    ImportView of(Service service) {
+        ImportView.Builder view = ImportView.newBuilder()
+                .setServiceId(service.getId())
+                .setServiceName(service.getName())
+                .setArrival(service.getArrival())
+                .setRemoved(service.getRemoved())
+                .setUpdated(service.getRevision() > 1);
+        if (service.getRemoved()) {
+            return view.build();
+        }
+        if (!ImportPhases.isUnderWay(service)) {
+            view.getArrivalBuilder().clearNodeIds().addAllNodeIds(nodes(service));
+            return view.setProgress(Progress.GOOD).build();
+        }
+        return view.mergeFrom(progress(service)).build();
+    }
+
+    /** Where each slot ran last. One that is not known to have run, or was scaled away, left its data where it came. */
+    private List<String> nodes(Service service) {
+        SortedMap<Integer, String> nodes = new TreeMap<>();
+        if (service.hasReplicated()) {
+            service.getArrival().getNodeIdsList().forEach(node -> nodes.put(nodes.size() + 1, node));
+        }
+        for (Slot slot : Slot.existingOf(state, service.getId())) {
+            slot.tasks()
+                    .stream()
+                    .filter(task -> task.getStatus().getRunningClockMillis() > 0
+                            || task.getStatus().getContainer().getStarted())
+                    .forEach(task -> nodes.put(slot.number(), task.getNodeId()));
+        }
+        return List.copyOf(nodes.values());
+    }
+
+    private ImportView progress(Service service) {
+        boolean held = ImportPhases.isHeld(service);
+        List<Slot> slots = Slot.existingOf(state, service.getId());
+        Optional<ImportView> open = slots.stream()
+                .flatMap(slot -> (held ? unprepared(slot) : notRunning(slot)).stream())
+                .max(Comparator.comparing(view -> view.getProgress() == Progress.FAILED));
+        if (open.isPresent()) {
+            return open.get();
+        }
+        String trouble = slots.size() < service.getArrival().getNodeIdsCount()
+                ? "has fewer tasks than in the swarm"
+                : ClosedPorts.words(state, service);
+        if (!trouble.isEmpty()) {
+            return ImportView.newBuilder().setMessage(service.getName() + ": " + trouble).build();
+        }
+        boolean watched =
+                !held && !slots.isEmpty() && state.currentRevision(service).filter(Revision::getStable).isEmpty();
+        return ImportView.newBuilder().setProgress(watched ? Progress.UP : Progress.GOOD).build();
+    }
+
+    /** The swarm still serves, so there is no reason to be patient with what goes wrong. */
+    private Optional<ImportView> unprepared(Slot slot) {
+        Task last = slot.tasks().getLast();
+        if (last.getStatus().getState() == TaskState.TASK_STATE_READY && EffectiveTaskState.holds(state, last)) {
+            return Optional.empty();
+        }
+        return Optional.of(slot.tasks().stream()
+                .filter(task -> task.getStatus().getState() == TaskState.TASK_STATE_REJECTED
+                        || task.getStatus().getState() == TaskState.TASK_STATE_FAILED)
+                .findFirst()
+                .map(task -> about(task, Progress.FAILED, "can't be prepared"))
+                .orElseGet(() -> about(last, Progress.UNDER_WAY, "is being prepared")));
+    }
+
+    private Optional<ImportView> notRunning(Slot slot) {
+        Task last = slot.tasks().getLast();
+        if (EffectiveTaskState.runs(state, last) || EffectiveTaskState.accomplished(state, last)) {
+            return Optional.empty();
+        }
+        if (slot.wanted().isEmpty() || last.getRestart().getInARow() >= CRASH_LOOP) {
+            Task ended = slot.tasks().reversed().stream().filter(TaskStates::ended).findFirst().orElse(last);
+            return Optional.of(about(ended, Progress.FAILED, "ends again and again"));
+        }
+        return Optional.of(about(last, Progress.UNDER_WAY, "is starting"));
+    }
+
+    private ImportView about(Task task, Progress progress, String otherwise) {
+        String trouble = new TaskProblem(state).orError(task);
+        return ImportView.newBuilder()
+                .setProgress(progress)
+                .setMessage(SlotName.of(state, task) + ": " + (trouble.isEmpty() ? otherwise : trouble))
+                .addAllLastOutput(task.getStatus().getLastOutputList())
+                .build();
+    }
+}

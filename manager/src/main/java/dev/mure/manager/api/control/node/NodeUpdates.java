@@ -1,0 +1,74 @@
+package dev.mure.manager.api.control.node;
+
+import dev.mure.manager.api.common.IdempotentRequest;
+import dev.mure.manager.api.common.Membership;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.node.Deadline;
+import dev.mure.v1.CertificateRole;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.Node;
+import dev.mure.v1.UpdateNodeRequest;
+import dev.mure.v1.UpdateNodeResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Changes what a user says of nodes. A manager that is made a worker loses its vote first, so that nobody counts on it whatever happens
+ * in between; the one that leads hands over, and the next leader goes on. Asking again after a half-way failure goes on where it ended.
+ */
+final class NodeUpdates {
+
+    private final Decisions decisions;
+    private final Membership membership;
+    private final LeaveSwarm self;
+
+    NodeUpdates(Decisions decisions, Membership membership, LeaveSwarm self) {
+        this.decisions = decisions;
+        this.membership = membership;
+        this.self = self;
+    }
+
+    UpdateNodeResponse update(UpdateNodeRequest request, Duration timeout)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        Deadline end = Deadline.in(timeout);
+        if (request.getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER) {
+            Optional<Node> node = decisions.commit(toDemote(request), timeout);
+            if (node.isPresent()) {
+                takeVotes(node.get().getId(), end);
+            }
+        }
+        return decisions.commit(
+                new IdempotentRequest<>(ControlGrpc.getUpdateNodeMethod(), request,
+                        new UpdateNode(request)),
+                end.left());
+    }
+
+    /** Whoever is meant, if the request is a good one that was not answered before. */
+    private static Decision<Optional<Node>> toDemote(UpdateNodeRequest request) {
+        return (pending, now) -> {
+            if (IdempotentRequest.answered(pending, ControlGrpc.getUpdateNodeMethod(), request)) {
+                return DecisionResult.unchanged(Optional.empty());
+            }
+            DecisionResult<UpdateNodeResponse> _ = new UpdateNode(request).decide(pending, now);
+            return DecisionResult.unchanged(Optional.of(ObjectLookup.node(pending, request.getNode())));
+        };
+    }
+
+    private void takeVotes(String nodeId, Deadline end)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        List<String> votes = membership.votersOf(nodeId);
+        if (!votes.isEmpty()) {
+            self.handOverIfMeant(nodeId);
+        }
+        for (String raftPeerId : votes) {
+            membership.release(raftPeerId, end.left());
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.mure.manager.api.control.node;
+
+import dev.mure.manager.api.common.IdempotentRequest;
+import dev.mure.manager.api.common.KnownLeader;
+import dev.mure.manager.api.common.Membership;
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.api.control.object.VolumeViews;
+import dev.mure.manager.planning.storage.NodeRemoval;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.Deadline;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.RemoveNodeRequest;
+import dev.mure.v1.RemoveNodeResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Forgets a node for good. A manager loses its vote first, so that nobody counts on it whatever happens in between; then one
+ * transaction takes the node off the list, notes its id as removed, and ends its tasks, which nobody can observe any more. Who had data there
+ * waits until a user says that it is given up. Asking
+ * again after a half-way failure goes on where it ended. The words are Docker's.
+ */
+final class RemoveNode {
+
+    private final Decisions decisions;
+    private final Membership membership;
+    private final KnownLeader leadership;
+
+    RemoveNode(Decisions decisions, Membership membership, KnownLeader leadership) {
+        this.decisions = decisions;
+        this.membership = membership;
+        this.leadership = leadership;
+    }
+
+    RemoveNodeResponse remove(RemoveNodeRequest request, Duration timeout)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        Deadline end = Deadline.in(timeout);
+        Optional<Node> dead = decisions.commit(deadManager(request), timeout);
+        if (dead.isPresent()) {
+            membership.release(dead.get().getManager().getRaftPeerId(), end.left());
+        }
+        return decisions.commit(
+                new IdempotentRequest<>(ControlGrpc.getRemoveNodeMethod(), request,
+                        (pending, now) -> remove(pending, request)),
+                end.left());
+    }
+
+    /** The node, if it is a manager's that has a vote to lose. One that is not there is left to the second step. */
+    private Decision<Optional<Node>> deadManager(RemoveNodeRequest request) {
+        return (pending, now) -> {
+            if (IdempotentRequest.answered(pending, ControlGrpc.getRemoveNodeMethod(), request)) {
+                return DecisionResult.unchanged(Optional.empty());
+            }
+            Node node = ObjectLookup.onlyNode(pending, request.getNode());
+            if (votes(node) && leadership.hears(node.getId())) {
+                throw mustBeDemoted(node);
+            }
+            requireDown(node, request.getForce());
+            return DecisionResult.unchanged(Optional.of(node).filter(this::votes));
+        };
+    }
+
+    private DecisionResult<RemoveNodeResponse> remove(ClusterState pending, RemoveNodeRequest request) throws RejectedException {
+        Node node = ObjectLookup.onlyNode(pending, request.getNode());
+        if (votes(node)) {
+            throw mustBeDemoted(node);
+        }
+        requireDown(node, request.getForce());
+        List<Mutation> mutations = NodeRemoval.of(pending, node, request.getReleaseVolumes());
+        VolumeViews volumes = new VolumeViews(pending);
+        return new DecisionResult<>(mutations, Optional.empty(), RemoveNodeResponse.newBuilder()
+                .setId(node.getId())
+                .addAllVolumes(VolumeRecords.on(pending, node.getId())
+                        .stream()
+                        .map(volume -> volumes.gone(volume, node.getId()))
+                        .toList())
+                .setIndex(NextState.index(pending, mutations))
+                .build());
+    }
+
+    private boolean votes(Node node) {
+        return node.hasManager() && membership.votes(node.getManager().getRaftPeerId());
+    }
+
+    private static RejectedException mustBeDemoted(Node node) {
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + node.getId()
+                + " is a cluster manager and is a member of the raft cluster. It must be demoted to worker before removal:"
+                + " run 'mure node demote', or 'mure swarm leave' there, or stop it");
+    }
+
+    private static void requireDown(Node node, boolean force) throws RejectedException {
+        boolean down = !node.hasSession() || node.getState() == NodeState.NODE_STATE_DOWN;
+        if (!down && !force) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + node.getId()
+                    + " is not down and can't be removed: stop its agent first, or use --force");
+        }
+    }
+}

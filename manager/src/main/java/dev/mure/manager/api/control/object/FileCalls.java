@@ -1,0 +1,69 @@
+package dev.mure.manager.api.control.object;
+
+import dev.mure.manager.api.common.ResultPage;
+import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.FileView;
+import dev.mure.v1.ListFilesRequest;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The calls of the Control API that are about secrets and configs. */
+public final class FileCalls implements ControlMethods.Subject {
+
+    private final IdSource ids;
+
+    /**
+     * Answers them.
+     *
+     * @param ids for new versions
+     */
+    public FileCalls(IdSource ids) {
+        this.ids = ids;
+    }
+
+    @Override
+    public void addTo(ControlMethods methods) {
+        methods.write(ControlGrpc.getCreateFileMethod(), request -> new CreateFile(ids.next(), request));
+        methods.write(ControlGrpc.getUpdateFileMethod(), request -> new UpdateFile(ids.next(), request));
+        methods.write(ControlGrpc.getRemoveFileMethod(), RemoveFile::new);
+        methods.list(ControlGrpc.getListFilesMethod(), (request, state) -> ResultPage.of(wanted(state, request).stream(),
+                file -> PageCursor.of(file.getName(), file.getId()), file -> view(file, request.getWithData()),
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken())));
+    }
+
+    private static List<NamedObject> wanted(ClusterState state, ListFilesRequest request) throws RejectedException {
+        KindCase kind = FileKinds.of(request.getKind());
+        if (request.getFilesCount() == 0) {
+            return state.objects(kind).stream().filter(file -> !file.getSuperseded()).toList();
+        }
+        List<NamedObject> found = new ArrayList<>();
+        for (String file : request.getFilesList()) {
+            found.add(ObjectLookup.object(state, kind, file));
+        }
+        return found.stream().distinct().toList();
+    }
+
+    /** What is in a secret never leaves the managers but for the nodes that run its tasks. */
+    private static FileView view(NamedObject file, boolean withData) {
+        FileView.Builder view = FileView.newBuilder()
+                .setId(file.getId())
+                .setName(file.getName())
+                .addAllLabels(file.getLabelsList())
+                .setCreatedAt(UpdateFile.firstCreatedAt(file))
+                .setUpdatedAt(file.getMeta().getUpdatedAt())
+                .setVersion(file.getMeta().getVersion())
+                .setTemplateDriver(UpdateFile.version(file).getTemplateDriver());
+        if (withData && file.hasConfig()) {
+            view.setData(file.getConfig().getData());
+        }
+        return view.build();
+    }
+}

@@ -1,0 +1,50 @@
+package dev.mure.manager.api.control.object;
+
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.node.Deadline;
+import dev.mure.v1.ControlGrpc;
+import java.time.Duration;
+
+/** The networks in which services find each other. */
+public final class NetworkCalls implements ControlMethods.Subject {
+
+    /** How long tasks have to stop if nobody says otherwise, and the nodes to send them no more connections before. */
+    private static final Duration STOPS = Duration.ofSeconds(15);
+
+    private final IdSource ids;
+    private final AppliedState state;
+
+    /**
+     * Those of one manager.
+     *
+     * @param ids for new networks
+     */
+    public NetworkCalls(IdSource ids, AppliedState state) {
+        this.state = state;
+        this.ids = ids;
+    }
+
+    @Override
+    public void addTo(ControlMethods methods) {
+        methods.write(ControlGrpc.getCreateNetworkMethod(), request -> new CreateNetwork(ids.next(), request));
+        methods.write(ControlGrpc.getRemoveNetworkMethod(), request -> {
+            awaitStops(request.getNetwork());
+            return new RemoveNetwork(request.getNetwork());
+        });
+        methods.list(ControlGrpc.getListNetworksMethod(), (request, at) -> new NetworkViews(at).list(request));
+    }
+
+    /** Scripts remove a service and its network one after the other, and may want the range for another network next. */
+    private void awaitStops(String network) throws InterruptedException {
+        Deadline end = Deadline.in(LeaderForwarding.waiting(STOPS, LeaderForwarding.timeLeft()));
+        try (AppliedState.Changes changes = state.subscribe("network-removal",
+                delta -> delta.restored() || !delta.services().isEmpty())) {
+            while (RemoveNetwork.waitsForStops(state.current(), network) && !end.isOver()) {
+                var _ = changes.next(end.left());
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package dev.mure.manager.api.control.object;
+
+import dev.mure.manager.api.common.ResultPage;
+import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.ListNetworksRequest;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.NetworkAddress;
+import dev.mure.v1.NetworkService;
+import dev.mure.v1.NetworkTask;
+import dev.mure.v1.NetworkView;
+import dev.mure.v1.Node;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** What a user is shown of networks: what they are, and who is in them. */
+final class NetworkViews {
+
+    private final ClusterState state;
+    /** By network, ordered by name. */
+    private final Map<String, List<Service>> users = new HashMap<>();
+
+    NetworkViews(ClusterState state) {
+        this.state = state;
+        state.services()
+                .stream()
+                .sorted(Comparator.comparing(Service::getName).thenComparing(Service::getId))
+                .forEach(service -> TaskNetworks.of(state, service)
+                        .forEach(network -> users.computeIfAbsent(network, _ -> new ArrayList<>()).add(service)));
+    }
+
+    ResultPage<NetworkView> list(ListNetworksRequest request) throws RejectedException {
+        return ResultPage.of(wanted(request).stream(), network -> PageCursor.of(network.getName(), network.getId()), this::view,
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+    }
+
+    private List<NamedObject> wanted(ListNetworksRequest request) throws RejectedException {
+        if (request.getNetworksCount() == 0) {
+            return state.objects(KindCase.NETWORK).stream().filter(network -> !network.getSuperseded()).toList();
+        }
+        List<NamedObject> found = new ArrayList<>();
+        for (String network : request.getNetworksList()) {
+            found.add(ObjectLookup.object(state, KindCase.NETWORK, network));
+        }
+        return found.stream().distinct().toList();
+    }
+
+    private NetworkView view(NamedObject network) {
+        return NetworkView.newBuilder()
+                .setNetwork(network)
+                .addAllServices(users.getOrDefault(network.getId(), List.of())
+                        .stream()
+                        .map(service -> service(service, network.getId()))
+                        .toList())
+                .build();
+    }
+
+    private NetworkService service(Service service, String network) {
+        return NetworkService.newBuilder()
+                .setId(service.getId())
+                .setName(service.getName())
+                .setVirtualIp(addressIn(network, service.getVirtualIpsList()))
+                .addAllTasks(state.tasksOfService(service.getId())
+                        .stream()
+                        .filter(task -> !TaskStates.ended(task)
+                                && !addressIn(network, task.getAddressesList()).isEmpty())
+                        .map(task -> task(task, network))
+                        .toList())
+                .build();
+    }
+
+    private NetworkTask task(Task task, String network) {
+        return NetworkTask.newBuilder()
+                .setId(task.getId())
+                .setSlot(task.getSlot())
+                .setAddress(addressIn(network, task.getAddressesList()))
+                .setNodeName(state.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId()))
+                .build();
+    }
+
+    private static String addressIn(String network, List<NetworkAddress> addresses) {
+        return addresses.stream()
+                .filter(address -> address.getNetworkId().equals(network))
+                .map(NetworkAddress::getAddress)
+                .findFirst()
+                .orElse("");
+    }
+}

@@ -1,0 +1,30 @@
+package dev.mure.manager.api.control.object;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.planning.storage.SlotRelease;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.ReleaseVolumeResponse;
+import java.util.List;
+import java.util.Optional;
+
+/** Lets tasks that wait for the node with their data start with an empty volume elsewhere. */
+public record ReleaseVolume(String name) implements Decision<ReleaseVolumeResponse> {
+
+    @Override
+    public DecisionResult<ReleaseVolumeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        NamedObject volume = VolumeViews.find(pending, name);
+        NamedObject released = SlotRelease.of(pending, volume);
+        if (released.equals(volume)) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "volume " + volume.getName()
+                    + " keeps nobody waiting: whoever uses it runs where its data is");
+        }
+        List<Mutation> mutations = List.of(Mutation.newBuilder().setPutObject(released).build());
+        return new DecisionResult<>(mutations, Optional.empty(),
+                ReleaseVolumeResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+    }
+}

@@ -1,0 +1,88 @@
+package dev.mure.manager.api.control.object;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.VolumeDeletions;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.RemoveVolumeResponse;
+import dev.mure.v1.Service;
+import dev.mure.v1.SetDesiredState;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.VolumeHolder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Has the nodes of a volume delete it. Old tasks that used it go first, or their containers would keep it: they are kept only to be looked
+ * at.
+ */
+public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse> {
+
+    @Override
+    public DecisionResult<RemoveVolumeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        NamedObject volume = VolumeViews.find(pending, name);
+        for (Service service : pending.services()) {
+            if (!service.getRemoved() && uses(pending, service, volume.getName())) {
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "volume " + volume.getName()
+                        + " is in use by service " + service.getName() + ": remove the service, or its mount, first");
+            }
+        }
+        List<Mutation> mutations = new ArrayList<>();
+        mutations.add(Mutation.newBuilder().setPutObject(VolumeDeletions.order(volume)).build());
+        for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
+            pending.tasksOnNode(holder.getNodeId())
+                    .stream()
+                    .filter(task -> LocalVolumes.uses(ExpandedSpec.of(pending, task), volume.getName()))
+                    .filter(task -> isHistory(pending, task))
+                    .forEach(task -> mutations.add(remove(task)));
+        }
+        return new DecisionResult<>(mutations, Optional.empty(), RemoveVolumeResponse.newBuilder()
+                .addAllAwaitedNodes(volume.getVolume()
+                        .getHoldersList()
+                        .stream()
+                        .flatMap(holder -> pending.node(holder.getNodeId()).stream())
+                        .filter(node -> node.getState() == NodeState.NODE_STATE_DOWN)
+                        .map(Node::getName)
+                        .toList())
+                .setIndex(NextState.index(pending, mutations))
+                .build());
+    }
+
+    /** By its spec, or by a task: that may have a volume of its own, or wait for its update. */
+    private static boolean uses(ClusterState state, Service service, String volume) {
+        return state.revision(service.getId(), service.getRevision())
+                .filter(revision -> LocalVolumes.uses(revision.getTask(), volume))
+                .isPresent()
+                || state.tasksOfService(service.getId())
+                        .stream()
+                        .filter(TaskStates::wanted)
+                        .anyMatch(task -> LocalVolumes.uses(ExpandedSpec.of(state, task), volume));
+    }
+
+    /** The last task of a slot that ended for good says that the slot is not to be filled again. */
+    private static boolean isHistory(ClusterState state, Task task) {
+        Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
+        return !TaskStates.wanted(task) && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE
+                && !(slot.wanted().isEmpty() && slot.last().equals(Optional.of(task)));
+    }
+
+    private static Mutation remove(Task task) {
+        return Mutation.newBuilder()
+                .setSetDesiredState(
+                        SetDesiredState.newBuilder().setTaskId(task.getId()).setState(TaskState.TASK_STATE_REMOVE))
+                .build();
+    }
+}

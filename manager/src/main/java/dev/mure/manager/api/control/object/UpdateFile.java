@@ -1,0 +1,118 @@
+package dev.mure.manager.api.control.object;
+
+import com.google.protobuf.Timestamp;
+import dev.mure.manager.api.common.LabelChange;
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.control.service.PinnedFiles;
+import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.api.control.service.UpdateService;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.FileVersion;
+import dev.mure.v1.ImageChoice;
+import dev.mure.v1.Label;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateFileRequest;
+import dev.mure.v1.UpdateFileResponse;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.UpdatedService;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Gives a secret or config new content: another version of the same name, and an update of each service whose spec refers to an older one.
+ * Content that it has already makes no new version, but services that went back to an older one are moved all the same. Labels alone change
+ * the version that is there and concern no service. Not a record, whose text would have what is in it.
+ */
+public final class UpdateFile implements Decision<UpdateFileResponse> {
+
+    private final String id;
+    private final UpdateFileRequest request;
+
+    public UpdateFile(String id, UpdateFileRequest request) {
+        this.id = id;
+        this.request = request;
+    }
+
+    @Override
+    public DecisionResult<UpdateFileResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        KindCase kind = FileKinds.of(request.getKind());
+        NamedObject before = ObjectLookup.newest(pending, kind, request.getFile());
+        requireUnchangedSince(kind, before);
+        boolean keepsContent =
+                request.getData().isEmpty() && request.getAddLabelsCount() + request.getRemoveLabelsCount() > 0;
+        FileVersion present = version(before);
+        FileVersion content = keepsContent
+                ? present
+                : present.toBuilder().setData(request.getData()).setFirstCreatedAt(firstCreatedAt(before)).build();
+        FileValidation.check(kind, before.getName(), content);
+        List<Label> labels = new LabelChange(request.getRemoveLabelsList(), request.getAddLabelsList())
+                .applyTo(FileReference.word(kind) + ' ' + before.getName(), before.getLabelsList());
+        boolean sameContent = present.getData().equals(content.getData());
+        boolean sameLabels = labels.equals(before.getLabelsList());
+        List<Mutation> mutations = new ArrayList<>();
+        NamedObject.Builder next = before.toBuilder().clearMeta().clearLabels().addAllLabels(labels);
+        if (!sameContent) {
+            mutations.add(CreateFile.put(next.setId(id), kind, content));
+        } else if (!sameLabels) {
+            mutations.add(CreateFile.put(next, kind, present));
+        }
+        UpdateFileResponse.Builder answer = UpdateFileResponse.newBuilder()
+                .setId(sameContent ? before.getId() : id)
+                .setUnchanged(sameContent && sameLabels);
+        ClusterState withVersion = NextState.of(pending, mutations, nowMillis);
+        ServiceViews views = new ServiceViews(withVersion);
+        List<Service> users = keepsContent
+                ? List.of()
+                : pending.services().stream().sorted(Comparator.comparing(Service::getName)).toList();
+        for (Service service : users) {
+            ServiceSpec spec = views.spec(service);
+            ServiceSpec moved = PinnedFiles.move(spec, kind, before.getName(), answer.getId());
+            if (!service.getRemoved() && !moved.equals(spec)) {
+                DecisionResult<UpdateServiceResponse> update = new UpdateService(UpdateServiceRequest.newBuilder()
+                        .setService(service.getId())
+                        .setSpecVersion(service.getSpecVersion())
+                        .setSpec(moved)
+                        .setImageChoice(ImageChoice.IMAGE_CHOICE_KEEP)
+                        .build(), ResolvedImage.NONE).decide(withVersion, nowMillis);
+                mutations.addAll(update.mutations());
+                answer.addServices(UpdatedService.newBuilder()
+                        .setId(service.getId())
+                        .setName(service.getName())
+                        .setRevision(update.answer().getRevision()));
+            }
+        }
+        return new DecisionResult<>(mutations, Optional.empty(),
+                answer.setIndex(NextState.index(pending, mutations)).build());
+    }
+
+    private void requireUnchangedSince(KindCase kind, NamedObject present) throws RejectedException {
+        if (request.getVersion() != 0 && request.getVersion() != present.getMeta().getVersion()) {
+            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: " + FileReference.word(kind) + ' '
+                    + present.getName() + " is at version " + present.getMeta().getVersion() + ", not "
+                    + Long.toUnsignedString(request.getVersion()) + ": read it again and repeat the change");
+        }
+    }
+
+    static FileVersion version(NamedObject object) {
+        return object.hasSecret() ? object.getSecret() : object.getConfig();
+    }
+
+    /** When the name was first given. */
+    static Timestamp firstCreatedAt(NamedObject object) {
+        FileVersion version = version(object);
+        return version.hasFirstCreatedAt() ? version.getFirstCreatedAt() : object.getMeta().getCreatedAt();
+    }
+}

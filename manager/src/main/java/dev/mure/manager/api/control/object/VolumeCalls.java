@@ -1,0 +1,16 @@
+package dev.mure.manager.api.control.object;
+
+import dev.mure.manager.api.control.ControlMethods;
+
+import dev.mure.v1.ControlGrpc;
+
+/** Where the data of services is. */
+public final class VolumeCalls implements ControlMethods.Subject {
+
+    @Override
+    public void addTo(ControlMethods methods) {
+        methods.list(ControlGrpc.getListVolumesMethod(), (request, state) -> new VolumeViews(state).list(request));
+        methods.write(ControlGrpc.getRemoveVolumeMethod(), request -> new RemoveVolume(request.getName()));
+        methods.write(ControlGrpc.getReleaseVolumeMethod(), request -> new ReleaseVolume(request.getName()));
+    }
+}

@@ -1,0 +1,90 @@
+package dev.mure.manager.api.control.object;
+
+import dev.mure.manager.api.common.ResultPage;
+import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ListVolumesRequest;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.Service;
+import dev.mure.v1.SlotKey;
+import dev.mure.v1.VolumeGone;
+import dev.mure.v1.VolumeHolder;
+import dev.mure.v1.VolumeNode;
+import dev.mure.v1.VolumeView;
+import java.util.Optional;
+
+/** What a user is shown of volumes. */
+public final class VolumeViews {
+
+    private final ClusterState state;
+
+    public VolumeViews(ClusterState state) {
+        this.state = state;
+    }
+
+    /** The volume of that name. */
+    static NamedObject find(ClusterState state, String name) throws RejectedException {
+        Optional<NamedObject> found = state.objectNamed(NamedObject.KindCase.VOLUME, name);
+        if (found.isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such volume: " + ObjectLookup.plain(name));
+        }
+        return found.get();
+    }
+
+    public ResultPage<VolumeView> list(ListVolumesRequest request) throws RejectedException {
+        return ResultPage.of(
+                state.objects(NamedObject.KindCase.VOLUME)
+                        .stream()
+                        .filter(volume -> request.getNamesCount() == 0
+                                || request.getNamesList().contains(volume.getName())),
+                volume -> PageCursor.of(volume.getName(), volume.getId()), this::view,
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+    }
+
+    private VolumeView view(NamedObject volume) {
+        VolumeView.Builder view = VolumeView.newBuilder().setVolume(volume);
+        volume.getVolume().getHoldersList().forEach(holder -> view.addNodes(node(holder)));
+        return view.build();
+    }
+
+    private VolumeNode node(VolumeHolder holder) {
+        Optional<Node> node = state.node(holder.getNodeId());
+        return VolumeNode.newBuilder()
+                .setId(holder.getNodeId())
+                .setName(node.map(Node::getName)
+                        .or(() -> Optional.of(holder.getRemovedNodeName()).filter(name -> !name.isEmpty()))
+                        .orElse(holder.getNodeId()))
+                .setRemoved(node.isEmpty())
+                .setState(node.map(Node::getState).orElse(NodeState.NODE_STATE_UNKNOWN))
+                .addAllUsers(VolumeRecords.users(holder).map(this::name).toList())
+                .setDeleting(holder.getDeleting())
+                .setError(holder.getError())
+                .build();
+    }
+
+    /** What went with a node; services that are gone miss nothing. */
+    public VolumeGone gone(NamedObject volume, String nodeId) {
+        return VolumeGone.newBuilder()
+                .setName(volume.getName())
+                .addAllUsers(VolumeRecords.holder(volume, nodeId)
+                        .stream()
+                        .flatMap(VolumeRecords::users)
+                        .filter(slot -> state.service(slot.getServiceId())
+                                .filter(service -> !service.getRemoved())
+                                .isPresent())
+                        .map(this::name)
+                        .toList())
+                .build();
+    }
+
+    /** A service that is gone has only its id. */
+    private String name(SlotKey slot) {
+        return state.service(slot.getServiceId()).map(Service::getName).orElse(slot.getServiceId()) + '.'
+                + slot.getSlot();
+    }
+}

@@ -1,0 +1,5 @@
+/** What services refer to: secrets, configs, networks and volumes. */
+@NullMarked
+package dev.mure.manager.api.control.object;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,41 @@
+package dev.mure.manager.api.control.overview;
+
+import dev.mure.v1.Cell;
+import dev.mure.v1.Cells;
+import java.util.List;
+
+/** Counts cells. */
+final class CellCounter {
+
+    /** More are drawn as a bar. */
+    private static final int MOST_EACH = 24;
+
+    private CellCounter() {}
+
+    static Cells of(List<Cell> cells) {
+        Cells.Builder counts = Cells.newBuilder();
+        for (Cell cell : cells) {
+            switch (cell) {
+                case CELL_RUNS -> counts.setRuns(counts.getRuns() + 1);
+                case CELL_OLDER -> counts.setOlder(counts.getOlder() + 1);
+                case CELL_STARTING -> counts.setStarting(counts.getStarting() + 1);
+                case CELL_WAITING -> counts.setWaiting(counts.getWaiting() + 1);
+                case CELL_FAILED -> counts.setFailed(counts.getFailed() + 1);
+                case CELL_LOST -> counts.setLost(counts.getLost() + 1);
+                case CELL_COMPLETED -> counts.setCompleted(counts.getCompleted() + 1);
+                case CELL_UNSPECIFIED, UNRECOGNIZED -> throw new IllegalArgumentException("no cell: " + cell);
+            }
+        }
+        return (cells.size() <= MOST_EACH ? counts.addAllEach(cells) : counts).build();
+    }
+
+    static void add(Cells.Builder sum, Cells more) {
+        sum.setRuns(sum.getRuns() + more.getRuns())
+                .setOlder(sum.getOlder() + more.getOlder())
+                .setStarting(sum.getStarting() + more.getStarting())
+                .setWaiting(sum.getWaiting() + more.getWaiting())
+                .setFailed(sum.getFailed() + more.getFailed())
+                .setLost(sum.getLost() + more.getLost())
+                .setCompleted(sum.getCompleted() + more.getCompleted());
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mure.manager.api.control.overview;
+
+import com.google.protobuf.Message;
+import dev.mure.manager.state.limits.MessageChunks;
+import dev.mure.v1.NodeSummary;
+import dev.mure.v1.ServiceSummary;
+import dev.mure.v1.WatchClusterResponse;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/** What a client has to be told that knows one overview and is to know another. */
+final class OverviewChanges {
+
+    private final List<WatchClusterResponse.Builder> messages =
+            new ArrayList<>(List.of(WatchClusterResponse.newBuilder()));
+    /** Of the last message. */
+    private int bytes;
+
+    private OverviewChanges() {}
+
+    /** At least one message. */
+    static List<WatchClusterResponse> between(Overview known, Overview next) {
+        OverviewChanges changes = new OverviewChanges();
+        WatchClusterResponse.Builder first = changes.messages.getFirst().setWhole(known.equals(Overview.NONE));
+        if (first.getWhole() || !next.cluster().equals(known.cluster())) {
+            first.setCluster(next.cluster());
+        }
+        first.addAllRemovedNodeIds(
+                changes.add(known.nodes(), next.nodes(), NodeSummary::getId, WatchClusterResponse.Builder::addNodes));
+        first.addAllRemovedServiceIds(changes.add(known.services(), next.services(), ServiceSummary::getId,
+                WatchClusterResponse.Builder::addServices));
+        return changes.messages.stream().map(WatchClusterResponse.Builder::build).toList();
+    }
+
+    /** Adds those that are new or differ; returns the ids of those that are gone. */
+    private <S extends Message> Iterable<String> add(List<S> known, List<S> next, Function<S, String> id,
+            BiConsumer<WatchClusterResponse.Builder, S> adder) {
+        Map<String, S> left = new LinkedHashMap<>();
+        known.forEach(summary -> left.put(id.apply(summary), summary));
+        for (S summary : next) {
+            if (!summary.equals(left.remove(id.apply(summary)))) {
+                adder.accept(withRoomFor(summary), summary);
+            }
+        }
+        return left.keySet();
+    }
+
+    private WatchClusterResponse.Builder withRoomFor(Message summary) {
+        if (bytes > 0 && bytes + MessageChunks.bytes(summary) > MessageChunks.MAX_BYTES) {
+            messages.getLast().setMore(true);
+            messages.add(WatchClusterResponse.newBuilder());
+            bytes = 0;
+        }
+        bytes += MessageChunks.bytes(summary);
+        return messages.getLast();
+    }
+}

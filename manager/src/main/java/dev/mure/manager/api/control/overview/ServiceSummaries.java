@@ -1,0 +1,162 @@
+package dev.mure.manager.api.control.overview;
+
+import com.google.protobuf.util.Durations;
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.explain.TaskCells;
+import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.rollout.Stage;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Action;
+import dev.mure.v1.Cell;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.Group;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutSummary;
+import dev.mure.v1.RolloutView;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSummary;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/** Services at a glance, at one moment. */
+public final class ServiceSummaries {
+
+    private static final int MOST_WAITS = 3;
+
+    private final ClusterState state;
+    private final long nowMillis;
+    private final Explanations explanations;
+    private final TaskCells cells;
+
+    /**
+     * Those of one moment.
+     *
+     * @param nowMillis the state clock
+     * @param explanations of the same
+     */
+    public ServiceSummaries(ClusterState state, long nowMillis, Explanations explanations) {
+        this.state = state;
+        this.nowMillis = nowMillis;
+        this.explanations = explanations;
+        this.cells = new TaskCells(state, nowMillis);
+    }
+
+    public ServiceSummary of(Service service) {
+        return of(service, (_, _) -> {});
+    }
+
+    /** @param onNode is told the cells that nodes get, each with the id of its node */
+    ServiceSummary of(Service service, BiConsumer<String, Cell> onNode) {
+        TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseGet(TaskSpec::getDefaultInstance);
+        ServiceSummary.Builder summary = ServiceSummary.newBuilder()
+                .setId(service.getId())
+                .setName(service.getName())
+                .setStack(StackLabel.in(service.getLabelsList()).orElse(""))
+                .setImage(spec.getContainer().getImage())
+                .setRevision(service.getRevision())
+                .setGlobal(service.hasGlobal())
+                .setJob(service.hasJob())
+                .setRemoved(service.getRemoved())
+                .addAllPorts(service.getEndpoint().getPortsList())
+                .addAllHostPorts(spec.getPortsList());
+        count(service, summary, onNode);
+        List<Explanation> found = explanations.of(service);
+        if (!found.isEmpty()) {
+            summary.setExplanation(found.getFirst().toBuilder().clearNextTry().clearOthers())
+                    .setMoreExplanations(found.size() - 1);
+        }
+        Optional<Rollout> open = state.rollout(service.getId())
+                .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout));
+        if (!service.getRemoved()) {
+            open.ifPresent(rollout -> summary.setRollout(rollout(service, rollout)));
+            summary.addAllOffered(offered(service, open, summary.getDesired()));
+        }
+        boolean moves = open.isPresent() || summary.getCells().getStarting() > 0
+        // The runs of a job wait for each other.
+                || (summary.getCells().getWaiting() > 0 && !service.hasJob());
+        return summary.setGroup(group(summary.getExplanation(), moves ? Group.GROUP_ROLLING_OUT : Group.GROUP_RUNS))
+                .build();
+    }
+
+    /** @param otherwise where nothing needs anybody */
+    static Group group(Explanation mostUrgent, Group otherwise) {
+        return switch (mostUrgent.getUrgency()) {
+            case URGENCY_BROKEN -> Group.GROUP_BROKEN;
+            case URGENCY_WAITS -> Group.GROUP_WAITS;
+            case URGENCY_NOTE, URGENCY_UNSPECIFIED, UNRECOGNIZED -> otherwise;
+        };
+    }
+
+    private void count(Service service, ServiceSummary.Builder summary, BiConsumer<String, Cell> onNode) {
+        List<Cell> each = new ArrayList<>();
+        int runningTasks = 0;
+        int runningSlots = 0;
+        for (Slot slot : Slot.allOf(state, service.getId())) {
+            String standing = slot.standing().map(Task::getId).orElse("");
+            int before = runningTasks;
+            for (Task task : slot.tasks()) {
+                boolean runs = EffectiveTaskState.runs(state, task);
+                boolean stands = task.getId().equals(standing);
+                runningTasks += runs ? 1 : 0;
+                if (runs || stands) {
+                    Cell cell = cells.ofStanding(task);
+                    onNode.accept(task.getNodeId(), cell);
+                    if (stands) {
+                        each.add(cell);
+                    }
+                }
+            }
+            runningSlots += runningTasks > before && !standing.isEmpty() ? 1 : 0;
+        }
+        int desired = service.getRemoved()
+                ? 0
+                : service.hasGlobal() ? each.size() : service.getReplicated().getReplicas();
+        each.addAll(Collections.nCopies(Math.max(0, desired - each.size()), Cell.CELL_WAITING));
+        int running = Math.min(desired, runningSlots);
+        summary.setDesired(desired).setRunning(running).setExtra(runningTasks - running).setCells(CellCounter.of(each));
+    }
+
+    private RolloutSummary rollout(Service service, Rollout rollout) {
+        RolloutView view = new RolloutViews(state, nowMillis).of(service, rollout);
+        RolloutSummary.Builder summary = RolloutSummary.newBuilder()
+                .setState(rollout.getState())
+                .setPauseCause(rollout.getPauseCause())
+                .setFromRevision(rollout.getFromRevision())
+                .setSlots(view.getSlots())
+                .setDone(view.getDone())
+                .addAllWaits(view.getWaitsList().stream().limit(MOST_WAITS).toList());
+        if (view.hasEstimate()) {
+            summary.setEstimate(Durations.fromSeconds(Math.ceilDiv(Durations.toMillis(view.getEstimate()), 1_000)));
+        }
+        return summary.build();
+    }
+
+    private List<Action.Kind> offered(Service service, Optional<Rollout> open, int slots) {
+        List<Action.Kind> offered = new ArrayList<>();
+        open.ifPresent(rollout -> {
+            offered.addAll(RolloutStates.paused(rollout)
+                    ? List.of(Action.Kind.RESUME, Action.Kind.STEP)
+                    : List.of(Action.Kind.PAUSE));
+            if (Stage.ahead(rollout, rollout.getPolicy(), slots).stream().anyMatch(stage -> stage.slots() < slots)) {
+                offered.add(Action.Kind.PROMOTE);
+            }
+        });
+        if (!service.hasJob() && open.filter(RolloutStates::rollback).isEmpty()
+                && Rollback.target(state, service).isPresent()) {
+            open.ifPresent(_ -> offered.add(Action.Kind.ABORT));
+            offered.add(Action.Kind.ROLL_BACK);
+        }
+        return offered;
+    }
+}

@@ -1,0 +1,246 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.IdempotentRequest;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.api.control.image.ImageCheck;
+import dev.mure.manager.api.control.image.ImageRequest;
+import dev.mure.manager.api.control.image.ImageDetailsQuery;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.registry.ImageName;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.ImageChoice;
+import dev.mure.v1.LookUpImageRequest;
+import dev.mure.v1.LookUpImageResponse;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RegistryLogin;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Looks up the images of requests that ask for it, before they are decided: the leader's thread waits for no registry. It is done where this
+ * manager leads, whose own state is new enough to know whom to ask.
+ */
+public final class ImageResolver {
+
+    private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
+    private static final String SERVICE_OVERRIDE = "mure's --no-resolve-image";
+    private static final String STACK_OVERRIDE = "--resolve-image never";
+
+    private final ClusterReads reads;
+    private final AgentQueries agents;
+    private final ImageLookup lookup;
+
+    public ImageResolver(ClusterReads reads, AgentQueries agents) {
+        this.reads = reads;
+        this.agents = agents;
+        this.lookup = new ImageLookup(agents);
+    }
+
+    ResolvedImage of(CreateServiceRequest request) throws RejectedException, InterruptedException {
+        boolean lookUp = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP;
+        ClusterState state = reads.stale();
+        if (!(lookUp || request.getRefreshImage())
+                || IdempotentRequest.answered(state, ControlGrpc.getCreateServiceMethod(), request)) {
+            return ResolvedImage.NONE;
+        }
+        ImageRequest wanted = checked(state, request.getSpec(), login(request).login(), Optional.empty());
+        ResolvedImage image = lookUp
+                ? find(wanted, request.getImageDigest())
+                : lookup.refresh(state, wanted.task(), wanted.login(), "", LeaderForwarding.timeLeft());
+        // An imported service is known to run on its nodes.
+        return request.hasArrival() ? image : inspect(wanted, image, "", survey(state), SERVICE_OVERRIDE);
+    }
+
+    ResolvedImage of(UpdateServiceRequest request) throws RejectedException, InterruptedException {
+        ImageChoice choice = request.getImageChoice();
+        ClusterState state = reads.stale();
+        if ((choice == ImageChoice.IMAGE_CHOICE_UNSPECIFIED && !request.getRefreshImage())
+                || IdempotentRequest.answered(state, ControlGrpc.getUpdateServiceMethod(), request)) {
+            return ResolvedImage.NONE;
+        }
+        boolean lookUp = choice == ImageChoice.IMAGE_CHOICE_LOOK_UP;
+        ResolvedImage given =
+                lookUp && !request.getImageDigest().isEmpty() ? given(request.getImageDigest()) : ResolvedImage.NONE;
+        if (Caller.current().kind() == Caller.Kind.READER) {
+            return lookUp && given.digest().isEmpty()
+                    ? ResolvedImage
+                            .warning("the image was not looked up: only who may update a service may ask registries")
+                    : given;
+        }
+        Service service = ObjectLookup.service(state, request.getService());
+        Optional<Revision> next = newRevision(state, service, request, given);
+        if (next.isEmpty() && (!lookUp || given.digest().isPresent())) {
+            // Scaling and the like must work without a registry.
+            return given;
+        }
+        String name = request.getSpec().getTask().getContainer().getImage();
+        ImageRequest wanted = checked(state, request.getSpec(),
+                login(request).login().or(() -> ServiceLogins.find(state, service.getId(), name)),
+                state.currentRevision(service));
+        String kept = lookUp ? "" : next.orElseThrow().getImageDigest();
+        ResolvedImage image = ResolvedImage.NONE;
+        if (lookUp) {
+            image = find(wanted, request.getImageDigest());
+        } else if (request.getRefreshImage() && wanted.current()
+                .filter(current -> CurrentSpec.replacesAllTasks(current.getTask(), next.orElseThrow().getTask()))
+                .isPresent()) {
+            image = lookup.refresh(state, wanted.task(), wanted.login(), kept, LeaderForwarding.timeLeft());
+        }
+        return inspect(wanted, image, kept, survey(state), SERVICE_OVERRIDE);
+    }
+
+    /** The revision that the update would create without a lookup. One that will be refused creates none. */
+    private static Optional<Revision> newRevision(ClusterState state, Service service, UpdateServiceRequest request,
+            ResolvedImage given) {
+        // This state may be a moment behind the one that the client has read.
+        UpdateServiceRequest trial =
+                request.toBuilder().setSpecVersion(service.getSpecVersion()).clearIfRevision().build();
+        try {
+            DecisionResult<UpdateServiceResponse> decided = new UpdateService(trial, given).decide(state, state.clockMillis());
+            return decided.mutations().stream()
+                    .map(Mutation::getPutRevision)
+                    .filter(revision -> decided.answer().getEffect() == UpdateServiceResponse.Effect.NEW_REVISION
+                            && revision.getNumber() == decided.answer().getRevision())
+                    .findFirst();
+        } catch (RejectedException refusal) {
+            return Optional.empty();
+        }
+    }
+
+    /** By service; all at the same time, for some registries take seconds. */
+    public Map<String, ResolvedImage> of(DeployStackRequest request) throws RejectedException, InterruptedException {
+        ClusterState state = reads.stale();
+        if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_UNSPECIFIED
+                || IdempotentRequest.answered(state, ControlGrpc.getDeployStackMethod(), request)) {
+            return Map.of();
+        }
+        Duration timeLeft = LeaderForwarding.timeLeft();
+        ImageDetailsQuery survey = survey(state);
+        Map<String, Future<ResolvedImage>> lookups = new LinkedHashMap<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (StackService service : request.getStack().getServicesList()) {
+                if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP || isNew(state, service.getSpec())) {
+                    lookups.put(service.getSpec().getName(),
+                            threads.submit(() -> of(state, service, survey, timeLeft)));
+                }
+            }
+        }
+        Map<String, ResolvedImage> images = new HashMap<>();
+        for (Map.Entry<String, Future<ResolvedImage>> lookup : lookups.entrySet()) {
+            try {
+                images.put(lookup.getKey(), lookup.getValue().get());
+            } catch (ExecutionException e) {
+                if (e.getCause() instanceof RejectedException refusal) {
+                    throw refusal.about("service " + ObjectLookup.plain(lookup.getKey()));
+                }
+                throw new IllegalStateException(e.getCause());
+            }
+        }
+        return images;
+    }
+
+    private static boolean isNew(ClusterState state, ServiceSpec spec) {
+        return state.serviceByName(spec.getName())
+                .flatMap(state::currentRevision)
+                .filter(revision -> ImageName.same(revision.getTask().getContainer().getImage(),
+                        spec.getTask().getContainer().getImage()))
+                .isEmpty();
+    }
+
+    private ResolvedImage of(ClusterState state, StackService service, ImageDetailsQuery survey, Duration timeLeft)
+            throws RejectedException, InterruptedException {
+        ServiceSpec spec = service.getSpec();
+        Optional<Service> known = state.serviceByName(spec.getName());
+        Optional<RegistryLogin> login = service.hasRegistryLogin()
+                ? Optional.of(service.getRegistryLogin())
+                : known.flatMap(
+                        found -> ServiceLogins.find(state, found.getId(), spec.getTask().getContainer().getImage()));
+        ImageRequest wanted = checked(state, spec, login, known.flatMap(state::currentRevision));
+        return inspect(wanted, lookup.find(state, spec.getTask(), login, timeLeft), "", survey, STACK_OVERRIDE);
+    }
+
+    private static ResolvedImage inspect(ImageRequest wanted, ResolvedImage image, String kept, ImageDetailsQuery survey,
+            String override) throws RejectedException, InterruptedException {
+        ImageCheck.Result result = ImageCheck.run(wanted, image.digest().orElse(kept), survey, override);
+        return new ResolvedImage(image.digest(),
+                Stream.concat(image.warnings().stream(), result.warning().stream()).toList(), result.details());
+    }
+
+    private ImageDetailsQuery survey(ClusterState state) {
+        return new ImageDetailsQuery(agents, state, LeaderForwarding.timeLeft());
+    }
+
+    private static ResolvedImage given(String digest) throws RejectedException {
+        RequestChecks.require(DIGEST.matcher(digest).matches(),
+                "image digest: expected sha256: and 64 hexadecimal digits");
+        return new ResolvedImage(Optional.of(digest), List.of());
+    }
+
+    LookUpImageResponse lookUp(LookUpImageRequest request) throws RejectedException, InterruptedException {
+        TaskSpec task = TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage(request.getImage()))
+                .build();
+        RequestChecks.requireValid(() -> SpecValidation.checkImage(request.getImage()));
+        ClusterState state = reads.stale();
+        Optional<RegistryLogin> login =
+                request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty();
+        new RequestLogin(login).requireFor(task);
+        return LookUpImageResponse.newBuilder()
+                .setDigest(lookup.digest(state, task,
+                        login.or(() -> ServiceLogins.ofAny(state, request.getImage())), LeaderForwarding.timeLeft()))
+                .build();
+    }
+
+    static RequestLogin login(CreateServiceRequest request) {
+        return new RequestLogin(
+                request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty());
+    }
+
+    static RequestLogin login(UpdateServiceRequest request) {
+        return new RequestLogin(
+                request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty());
+    }
+
+    private static ImageRequest checked(ClusterState state, ServiceSpec spec, Optional<RegistryLogin> login,
+            Optional<Revision> current) throws RejectedException {
+        RequestChecks.requireValid(() -> SpecValidation.check(spec));
+        new RequestLogin(login).requireFor(spec.getTask());
+        return new ImageRequest(state, spec, login, current);
+    }
+
+    /** @param digest what the client has found by itself; may be empty */
+    private ResolvedImage find(ImageRequest wanted, String digest) throws RejectedException, InterruptedException {
+        return digest.isEmpty()
+                ? lookup.find(wanted.state(), wanted.task(), wanted.login(), LeaderForwarding.timeLeft())
+                : given(digest);
+    }
+}

@@ -1,0 +1,80 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.control.ObjectLookup;
+
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ConfigReference;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.SecretReference;
+import dev.mure.v1.ServiceSpec;
+
+/** The secrets and configs of a spec by their versions, so that a revision means the same for ever. */
+public final class PinnedFiles {
+
+    private PinnedFiles() {}
+
+    /**
+     * A spec that names versions where it named none.
+     *
+     * @throws RejectedException if something that it refers to does not exist
+     */
+    public static ServiceSpec pin(ClusterState state, ServiceSpec spec) throws RejectedException {
+        ContainerSpec container = spec.getTask().getContainer();
+        if (container.getSecretsCount() == 0 && container.getConfigsCount() == 0) {
+            return spec;
+        }
+        ServiceSpec.Builder pinned = spec.toBuilder();
+        ContainerSpec.Builder files = pinned.getTaskBuilder().getContainerBuilder();
+        for (SecretReference.Builder secret : files.getSecretsBuilderList()) {
+            NamedObject found = find(state, KindCase.SECRET, secret.getSecretId(), secret.getSecretName());
+            secret.setSecretId(found.getId())
+                    .setSecretName(found.getName())
+                    .setTemplateDriver(found.getSecret().getTemplateDriver());
+        }
+        for (ConfigReference.Builder config : files.getConfigsBuilderList()) {
+            NamedObject found = find(state, KindCase.CONFIG, config.getConfigId(), config.getConfigName());
+            config.setConfigId(found.getId())
+                    .setConfigName(found.getName())
+                    .setTemplateDriver(found.getConfig().getTemplateDriver());
+        }
+        return pinned.build();
+    }
+
+    private static NamedObject find(ClusterState state, KindCase kind, String id, String name) throws RejectedException {
+        String word = FileReference.word(kind);
+        String plain = ObjectLookup.plain(name.isEmpty() ? id : name);
+        NamedObject found = (id.isEmpty() ? state.objectNamed(kind, name) : new FileReference(kind, id, name).in(state))
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, word + " " + plain
+                        + " not found: 'mure " + word + " ls' shows those that there are"));
+        if (!name.isEmpty() && !found.getName().equalsIgnoreCase(name)) {
+            throw new RejectedException(RejectedException.Kind.INVALID, word + " " + plain + ": the id " + ObjectLookup.plain(id)
+                    + " is that of " + found.getName());
+        }
+        return found;
+    }
+
+    /** The spec with another version in the place of each that it has of a secret or config. */
+    public static ServiceSpec move(ServiceSpec spec, KindCase kind, String name, String id) {
+        if (FileReference.in(spec.getTask()).noneMatch(reference -> reference.isOf(kind, name))) {
+            return spec;
+        }
+        ServiceSpec.Builder moved = spec.toBuilder();
+        ContainerSpec.Builder files = moved.getTaskBuilder().getContainerBuilder();
+        if (kind == KindCase.SECRET) {
+            files.getSecretsBuilderList()
+                    .stream()
+                    .filter(secret -> secret.getSecretName().equalsIgnoreCase(name))
+                    .forEach(secret -> secret.setSecretId(id));
+        } else {
+            files.getConfigsBuilderList()
+                    .stream()
+                    .filter(config -> config.getConfigName().equalsIgnoreCase(name))
+                    .forEach(config -> config.setConfigId(id));
+        }
+        return moved.build();
+    }
+}

@@ -1,0 +1,156 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.planning.network.NetworkLayouts;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.SubnetLayout;
+import dev.mure.spec.BuiltInNetworks;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.NetworkAttachmentOrBuilder;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The networks of a spec by their ids, and by which names services are found there. */
+public final class PinnedNetworks {
+
+    private PinnedNetworks() {}
+
+    /**
+     * A spec that has ids where it had names.
+     *
+     * @param serviceId of the service that the spec is for
+     * @throws RejectedException if there is no such network, or another service has one of its names there
+     */
+    static ServiceSpec pin(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
+        if (TaskNetworks.of(spec.getTask()).isEmpty()) {
+            return spec;
+        }
+        ServiceSpec.Builder pinned = spec.toBuilder();
+        Set<String> given = new HashSet<>();
+        for (NetworkAttachment.Builder network : pinned.getTaskBuilder().getNetworksBuilderList()) {
+            if (BuiltInNetworks.contains(network.getTarget())) {
+                continue;
+            }
+            String word = ObjectLookup.plain(network.getTarget());
+            NamedObject found = ObjectLookup.exact(state, KindCase.NETWORK, network.getTarget())
+                    .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND,
+                            "network " + word + " not found: 'mure network ls' shows those that there are"));
+            if (!given.add(found.getId())) {
+                throw new RejectedException(RejectedException.Kind.INVALID,
+                        "network " + found.getName() + " is given twice: give all its aliases at once");
+            }
+            requireVirtualIp(state, serviceId, spec, found);
+            network.setTarget(found.getId());
+        }
+        Optional<String> hidden = hidden(state, serviceId, spec.getName(), pinned.getTask());
+        if (hidden.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.INVALID, hidden.get() + ": use another name");
+        }
+        return pinned.build();
+    }
+
+    /** Whoever comes too late would be found without one, and not know it. */
+    private static void requireVirtualIp(ClusterState state, String serviceId, ServiceSpec spec, NamedObject network)
+            throws RejectedException {
+        int most = NetworkLayouts.parts(network.getNetwork()).map(SubnetLayout::services).orElse(0);
+        long others = state.services()
+                .stream()
+                .filter(other -> !other.getId().equals(serviceId) && !other.getRemoved()
+                        && other.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR
+                        && attachment(state, other, network.getId()).isPresent())
+                .count();
+        if (spec.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR && others >= most) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + network.getName() + " has virtual IPs for "
+                    + most + " services, and all are in use: use the endpoint mode dnsrr, or another network");
+        }
+    }
+
+    /** Which service of the same network would not be found by its name any more, or hides this one. */
+    static Optional<String> hidden(ClusterState state, String serviceId, String name, TaskSpec spec) {
+        for (NetworkAttachment network : spec.getNetworksList()) {
+            for (Service other : state.services()) {
+                if (!other.getRemoved() && !other.getId().equals(serviceId)) {
+                    Optional<NetworkAttachment> there = attachment(state, other, network.getTarget());
+                    if (there.isPresent() && has(network, other.getName())) {
+                        return Optional.of("alias " + other.getName() + " would hide service " + other.getName()
+                                + " in network " + nameOf(state, network));
+                    }
+                    if (there.isPresent() && has(there.get(), name)) {
+                        return Optional.of("service " + name + " would be hidden in network " + nameOf(state, network)
+                                + ", where service " + other.getName() + " has that alias");
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns a warning for each alias that a service outside the spec's stack has in the same network. */
+    static List<String> sharedAliases(ClusterState state, String serviceId, ServiceSpec spec) {
+        Optional<String> stack = StackLabel.in(spec.getLabelsList());
+        List<String> warnings = new ArrayList<>();
+        for (NetworkAttachment network : spec.getTask().getNetworksList()) {
+            Optional<NamedObject> found = ObjectLookup.exact(state, KindCase.NETWORK, network.getTarget());
+            if (found.isEmpty()) {
+                continue;
+            }
+            for (String alias : network.getAliasesList()) {
+                List<String> others = state.services().stream()
+                        .filter(other -> !other.getRemoved() && !other.getId().equals(serviceId))
+                        .filter(other -> stack.isEmpty() || !StackLabel.names(other.getLabelsList(), stack.get()))
+                        .filter(other -> attachment(state, other, found.get().getId())
+                                .filter(there -> has(there, alias)).isPresent())
+                        .map(Service::getName)
+                        .sorted()
+                        .toList();
+                if (!others.isEmpty()) {
+                    warnings.add("alias " + alias + " is taken in network " + found.get().getName() + " by "
+                            + others.getFirst() + (others.size() > 1 ? " and " + (others.size() - 1) + " more" : "")
+                            + ": callers reach any of them unless their own stack has one: call this service "
+                            + spec.getName());
+                }
+            }
+        }
+        return warnings;
+    }
+
+    /** The spec with names where it has ids, for people. */
+    public static ServiceSpec named(ClusterState state, ServiceSpec spec) {
+        if (spec.getTask().getNetworksCount() == 0) {
+            return spec;
+        }
+        ServiceSpec.Builder named = spec.toBuilder();
+        named.getTaskBuilder().getNetworksBuilderList().forEach(network -> network.setTarget(nameOf(state, network)));
+        return named.build();
+    }
+
+    private static Optional<NetworkAttachment> attachment(ClusterState state, Service service, String network) {
+        return state.currentRevision(service)
+                .map(Revision::getTask)
+                .stream()
+                .flatMap(task -> task.getNetworksList().stream())
+                .filter(attachment -> attachment.getTarget().equals(network))
+                .findFirst();
+    }
+
+    private static boolean has(NetworkAttachment network, String name) {
+        return network.getAliasesList().stream().anyMatch(name::equalsIgnoreCase);
+    }
+
+    private static String nameOf(ClusterState state, NetworkAttachmentOrBuilder network) {
+        return TaskNetworks.find(state, network.getTarget()).map(NamedObject::getName).orElse(network.getTarget());
+    }
+}

@@ -1,0 +1,56 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.control.overview.ServiceSummaries;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.RolloutTimelines;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.TaskView;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A service for those who show it: all that they draw, and in what that differs from what they have. */
+final class ProgressChanges {
+
+    private ProgressChanges() {}
+
+    static ServiceProgress whole(ClusterState state, Service service, long nowMillis) {
+        ServiceProgress.Builder progress = new ServiceViews(state).progress(service, nowMillis).toBuilder()
+                .setSummary(new ServiceSummaries(state, nowMillis, new Explanations(state, nowMillis, ManagerObservations.ALL))
+                        .of(service));
+        state.rollout(service.getId()).ifPresent(rollout -> {
+            // They grow with the service, and would be sent twice with each step.
+            progress.getServiceBuilder().getRolloutBuilder().clearSlots();
+            progress.getRolloutBuilder().getRolloutBuilder().clearSlots();
+            progress.setCourse(RolloutTimelines.of(state, service, rollout, nowMillis));
+        });
+        return progress.build();
+    }
+
+    /** Has nothing but `partial` if they are alike. */
+    static ServiceProgress between(ServiceProgress known, ServiceProgress next) {
+        ServiceProgress.Builder changes = ServiceProgress.newBuilder().setPartial(true);
+        if (!next.getService().equals(known.getService())) {
+            changes.setService(next.getService());
+        }
+        if (next.hasRollout() && !next.getRollout().equals(known.getRollout())) {
+            changes.setRollout(next.getRollout());
+        }
+        if (next.hasCourse() && !(known.hasCourse() && next.getCourse().equals(known.getCourse()))) {
+            changes.setCourse(next.getCourse());
+        }
+        if (!next.getSummary().equals(known.getSummary())) {
+            changes.setSummary(next.getSummary());
+        }
+        Map<Integer, TaskView> left = new TreeMap<>();
+        known.getTasksList().forEach(task -> left.put(task.getTask().getSlot(), task));
+        for (TaskView task : next.getTasksList()) {
+            if (!task.equals(left.remove(task.getTask().getSlot()))) {
+                changes.addTasks(task);
+            }
+        }
+        return changes.addAllRemovedSlots(left.keySet()).build();
+    }
+}

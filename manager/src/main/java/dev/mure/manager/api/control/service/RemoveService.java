@@ -1,0 +1,49 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.control.ObjectLookup;
+
+import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RemoveServiceResponse;
+import dev.mure.v1.Service;
+import dev.mure.v1.SetDesiredState;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Marks a service as removed, which frees its name at once, and wants its tasks removed. More than a few hundred are
+ * left to the planners, who take a removed service's tasks away in slices.
+ */
+public record RemoveService(String reference) implements Decision<RemoveServiceResponse> {
+
+    private static final int MAX_TASKS_AT_ONCE = 500;
+
+    @Override
+    public DecisionResult<RemoveServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Service service = ObjectLookup.service(pending, reference);
+        List<Mutation> mutations = new ArrayList<>();
+        mutations.add(Mutation.newBuilder().setPutService(service.toBuilder().setRemoved(true)).build());
+        pending.tasksOfService(service.getId()).stream()
+                .filter(task -> task.getDesired().getState() != TaskState.TASK_STATE_REMOVE)
+                .limit(MAX_TASKS_AT_ONCE)
+                .map(RemoveService::remove)
+                .forEach(mutations::add);
+        mutations.addAll(ServiceLogins.forget(pending, service.getId()));
+        return new DecisionResult<>(mutations, Optional.empty(),
+                RemoveServiceResponse.newBuilder().setId(service.getId()).setIndex(pending.index() + 1).build());
+    }
+
+    private static Mutation remove(Task task) {
+        return Mutation.newBuilder()
+                .setSetDesiredState(
+                        SetDesiredState.newBuilder().setTaskId(task.getId()).setState(TaskState.TASK_STATE_REMOVE))
+                .build();
+    }
+}

@@ -1,0 +1,31 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.node.registry.ImageName;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RegistryLogin;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+import java.util.Optional;
+
+/** The login that a request brings for the registry of its image. */
+public record RequestLogin(Optional<RegistryLogin> login) {
+
+    /** The change that keeps it with the service. */
+    public List<Mutation> kept(String serviceId) {
+        return login.map(given -> List.of(ServiceLogins.put(serviceId, given))).orElse(List.of());
+    }
+
+    public void requireFor(TaskSpec task) throws RejectedException {
+        if (login.isPresent()) {
+            String registry = ImageName.parse(task.getContainer().getImage()).registry();
+            RequestChecks.require(login.get().getRegistry().equals(registry), "registry login: is for "
+                    + SpecValidation.quoted(login.get().getRegistry()) + ", the image is of " + registry);
+            RequestChecks.require(!login.get().getPassword().isEmpty() || !login.get().getIdentityToken().isEmpty(),
+                    "registry login: has neither a password nor a token");
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Revision;
+import dev.mure.v1.RollbackServiceRequest;
+import dev.mure.v1.RollbackServiceResponse;
+import dev.mure.v1.Service;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Makes an older revision the current one again. Without a number that is the newest one that was seen to work, not merely the one
+ * before, and it is checked first that what it needs is still there.
+ */
+public record RollbackService(RollbackServiceRequest request) implements Decision<RollbackServiceResponse> {
+
+    private static final String MESSAGE = "manually requested rollback";
+
+    @Override
+    public DecisionResult<RollbackServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Service service = ObjectLookup.service(pending, request.getService());
+        if (request.getSpecVersion() != 0 && request.getSpecVersion() != service.getSpecVersion()) {
+            throw UpdateService.outOfSequence(service, request.getSpecVersion());
+        }
+        if (service.hasJob()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
+                    + " is a job, and what it did can't be taken back: update it, and it runs anew");
+        }
+        Revision target = target(pending, service);
+        if (target.getNumber() == service.getRevision()) {
+            return stay(pending, service);
+        }
+        RevisionRequirements.require(pending, service, target);
+        Service recorded =
+                service.toBuilder().setPrevious(StoredSpec.previous(pending, service, target.getNumber())).build();
+        List<Mutation> mutations = Rollback.to(pending, recorded, target, MESSAGE, nowMillis);
+        return new DecisionResult<>(mutations, Optional.empty(), answer(service, target.getNumber())
+                .setIndex(NextState.index(pending, mutations))
+                .build());
+    }
+
+    private Revision target(ClusterState pending, Service service) throws RejectedException {
+        if (request.getToRevision() != 0) {
+            return ObjectLookup.revision(pending, service, request.getToRevision());
+        }
+        return Rollback.target(pending, service)
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
+                        + " has no stable revision to go back to: name one of those kept ("
+                        + ObjectLookup.keptRevisions(pending, service) + ") as to_revision (--to)"));
+    }
+
+    /** It is the current revision already; a slot that does not run it is the business of the rollout that is there. */
+    private static DecisionResult<RollbackServiceResponse> stay(ClusterState pending, Service service) throws RejectedException {
+        CurrentSpec current = new CurrentSpec(pending, service);
+        boolean moved = pending.tasksOfService(service.getId())
+                .stream()
+                .filter(TaskStates::wanted)
+                .allMatch(current::clean);
+        if (!moved) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
+                    + " is on its way to revision " + service.getRevision()
+                    + " already: resume its rollout, or name another revision as to_revision (--to)");
+        }
+        return DecisionResult.unchanged(
+                answer(service, service.getRevision()).setUnchanged(true).setIndex(pending.index()).build());
+    }
+
+    private static RollbackServiceResponse.Builder answer(Service service, long revision) {
+        return RollbackServiceResponse.newBuilder().setId(service.getId()).setRevision(revision);
+    }
+}

@@ -1,0 +1,187 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.control.SentFields;
+import dev.mure.manager.api.control.image.AnonymousVolumes;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.explain.ClosedPorts;
+import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.explain.TaskCells;
+import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cell;
+import dev.mure.v1.DockerServiceView;
+import dev.mure.v1.DockerSpec;
+import dev.mure.v1.Node;
+import dev.mure.v1.PreviousSpec;
+import dev.mure.v1.Revision;
+import dev.mure.v1.SentField;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceView;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskView;
+import java.util.List;
+import java.util.Optional;
+
+/** What a user is shown of services and tasks, joined from the objects of one state. */
+public final class ServiceViews {
+
+    private final ClusterState state;
+    private final TaskProblem troubles;
+
+    public ServiceViews(ClusterState state) {
+        this.state = state;
+        this.troubles = new TaskProblem(state);
+    }
+
+    /** The spec as a client would send it. */
+    public ServiceSpec spec(Service service) {
+        return StoredSpec.of(service)
+                .setTask(state.currentRevision(service).map(Revision::getTask).orElse(TaskSpec.getDefaultInstance()))
+                .build();
+    }
+
+    public ServiceView service(Service service) {
+        int desired = desiredTasks(service);
+        int running = runningTasks(service);
+        ServiceView.Builder view = ServiceView.newBuilder()
+                .setId(service.getId())
+                .setMeta(service.getMeta())
+                .setSpecVersion(service.getSpecVersion())
+                .setSpec(spec(service))
+                .setRevision(service.getRevision())
+                .setDesiredTasks(desired)
+                .setRunningTasks(running)
+                .setTrouble(running < desired
+                        ? trouble(service)
+                        : desired == 0 ? troubles.withoutNodes(service) : ClosedPorts.words(state, service))
+                .setRollbackTarget(Rollback.target(state, service).map(Revision::getNumber).orElse(0L));
+        if (service.hasJob()) {
+            int completed = completed(service);
+            view.setCompletedTasks(completed)
+                    .setJobRun(new CurrentSpec(state, service).run())
+                    .setDesiredTasks(service.hasGlobal() ? desired - completed : service.getJob().getMaxConcurrent())
+                    .setTrouble(completed < desired ? trouble(service) : "");
+        }
+        state.rollout(service.getId()).ifPresent(view::setRollout);
+        state.currentRevision(service).ifPresent(revision -> addWarnings(view, revision));
+        return view.build();
+    }
+
+    /** The service with the task spec of one of its revisions in the place of the current one's. */
+    public ServiceView service(Service service, Revision revision) {
+        ServiceView.Builder view = service(service).toBuilder();
+        view.getSpecBuilder().setTask(revision.getTask());
+        addWarnings(view, revision);
+        return view.build();
+    }
+
+    private static void addWarnings(ServiceView.Builder view, Revision revision) {
+        view.clearWarnings().addAllWarnings(AnonymousVolumes.onUpdate(view.getSpec(), revision.getImageDetails()));
+    }
+
+    /** The view with what only Docker's API shows. */
+    ServiceView forDocker(Service service, ServiceView view) {
+        Optional<Revision> current = state.currentRevision(service);
+        DockerServiceView.Builder docker = DockerServiceView.newBuilder()
+                .setCurrent(dockerSpec(spec(service), current, SentFields.of(service, current).fields()));
+        PreviousSpec previous = service.getPrevious();
+        if (!service.hasPrevious()) {
+            // Older builds recorded none.
+            Rollback.target(state, service).ifPresent(target -> docker.setPrevious(dockerSpec(
+                    StoredSpec.of(service).setTask(target.getTask()).build(), Optional.of(target), List.of())));
+        } else if (previous.getNextRevision() == service.getRevision()) {
+            state.revision(service.getId(), previous.getRevision()).ifPresent(revision -> docker.setPrevious(dockerSpec(
+                    previous.getSpec().toBuilder()
+                            .setTask(TaskPolicies.with(revision.getTask(), previous.getSpec().getTask())).build(),
+                    Optional.of(revision), previous.getSentFieldsList())));
+            docker.setUpdatedLast(previous.hasUpdatedClockMillis()
+                    && previous.getUpdatedClockMillis() >= view.getRollout().getStartedClockMillis());
+        }
+        return view.toBuilder().setDocker(docker).build();
+    }
+
+    private static DockerSpec dockerSpec(ServiceSpec spec, Optional<Revision> revision, List<SentField> sent) {
+        return DockerSpec.newBuilder()
+                .setSpec(spec)
+                .addAllSentFields(sent)
+                .setImageDigest(revision.map(Revision::getImageDigest).orElse(""))
+                .build();
+    }
+
+    /** That of the first slot that has any. */
+    private String trouble(Service service) {
+        for (Task task : standing(service)) {
+            String trouble = troubles.orError(task);
+            if (!trouble.isEmpty()) {
+                return SlotName.of(state, task) + ": " + trouble;
+            }
+        }
+        return "";
+    }
+
+    private int completed(Service service) {
+        CurrentSpec current = new CurrentSpec(state, service);
+        return (int) Slot.existingOf(state, service.getId())
+                .stream()
+                .filter(slot -> slot.tasks().stream().anyMatch(task -> current.inRun(task)
+                        && EffectiveTaskState.accomplished(state, task)))
+                .count();
+    }
+
+    /** A global service has a slot for each of its nodes. */
+    public int desiredTasks(Service service) {
+        return service.hasGlobal()
+                ? Slot.existingOf(state, service.getId()).size()
+                : service.getReplicated().getReplicas();
+    }
+
+    /** Those on nodes that are down don't count. */
+    public int runningTasks(Service service) {
+        return (int) state.tasksOfService(service.getId()).stream().filter(task -> EffectiveTaskState.runs(state, task)).count();
+    }
+
+    TaskView task(Task task, Cell cell) {
+        Optional<Service> service = state.service(task.getServiceId());
+        return TaskView.newBuilder()
+                .setTask(task)
+                .setServiceName(service.map(Service::getName).orElse(""))
+                .setImage(state.revision(task.getServiceId(), task.getRevision())
+                        .map(revision -> revision.getTask().getContainer().getImage())
+                        .orElse(""))
+                .setNodeName(state.node(task.getNodeId()).map(Node::getName).orElse(""))
+                .setGlobal(service.filter(Service::hasGlobal).isPresent())
+                .setTrouble(troubles.of(task))
+                .setLost(EffectiveTaskState.lost(state, task))
+                .setCell(cell)
+                .setJobRun(service.filter(Service::hasJob)
+                        .map(job -> CurrentSpec.run(state, job.getId(), task.getRevision()))
+                        .orElse(0L))
+                .setUpToDate(service.filter(wanted -> new CurrentSpec(state, wanted).clean(task)).isPresent())
+                .build();
+    }
+
+    ServiceProgress progress(Service service, long nowMillis) {
+        TaskCells cells = new TaskCells(state, nowMillis);
+        ServiceProgress.Builder progress = ServiceProgress.newBuilder()
+                .setService(service(service))
+                .addAllTasks(standing(service).stream().map(task -> task(task, cells.ofStanding(task))).toList())
+                .setIndex(state.index())
+                .setClockMillis(nowMillis);
+        state.rollout(service.getId())
+                .map(rollout -> new RolloutViews(state, nowMillis).of(service, rollout))
+                .ifPresent(progress::setRollout);
+        return progress.build();
+    }
+
+    /** One task per slot, by slot; slots of which every task is to be removed have gone. */
+    private List<Task> standing(Service service) {
+        return Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.standing().stream()).toList();
+    }
+}

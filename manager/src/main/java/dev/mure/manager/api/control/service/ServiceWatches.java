@@ -1,0 +1,138 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.common.StreamThread;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.limits.Limits;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.WatchServiceRequest;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.ServerCallStreamObserver;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Clients that watch a service: one thread follows the applied state and wakes those whose service changed, each of which has a
+ * virtual thread of its own. Nothing is queued; who wakes late sees the newest state.
+ */
+public final class ServiceWatches implements AutoCloseable {
+
+    private final AppliedState state;
+    private final ClusterReads reads;
+    private final Quorum quorum;
+    private final int mostWatches;
+    private final Set<ServiceWatch> watches = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger count = new AtomicInteger();
+    private final AppliedState.Changes changes;
+    private volatile boolean closed;
+
+    public ServiceWatches(AppliedState state, ClusterReads reads, Quorum quorum) {
+        this(state, reads, quorum, Limits.WATCHES);
+    }
+
+    public ServiceWatches(AppliedState state, ClusterReads reads, Quorum quorum, int mostWatches) {
+        this.state = state;
+        this.reads = reads;
+        this.quorum = quorum;
+        this.mostWatches = mostWatches;
+        changes =
+                state.subscribe("service watches", delta -> watches.stream().anyMatch(watch -> concerns(delta, watch)));
+        Thread.ofVirtual().name("service-watches").start(this::follow);
+    }
+
+    /** Begins a watch; returns at once. */
+    public void open(WatchServiceRequest request, ServerCallStreamObserver<ServiceProgress> out) {
+        if (count.incrementAndGet() > mostWatches) {
+            count.decrementAndGet();
+            out.onError(Status.RESOURCE_EXHAUSTED
+                    .withDescription(
+                            "this manager has " + mostWatches + " watches: end some, or watch at another manager")
+                    .asRuntimeException());
+            return;
+        }
+        ServiceWatch watch = new ServiceWatch(out, request);
+        // Both only wake: the caller's thread serves the call's events, so it must not be the one that waits.
+        out.setOnReadyHandler(watch::ready);
+        out.setOnCancelHandler(watch::cancel);
+        Duration startLimit = LeaderForwarding.timeLeft();
+        StreamThread.start("watch-" + request.getService(), () -> {
+            try {
+                run(request, watch, startLimit);
+            } finally {
+                watches.remove(watch);
+                count.decrementAndGet();
+            }
+        });
+    }
+
+    private void run(WatchServiceRequest request, ServiceWatch watch, Duration startLimit) {
+        try {
+            ClusterState start = request.getMinIndex() == 0
+                    ? reads.read(request.getConsistency(), startLimit)
+                    : state.awaitIndex(request.getMinIndex(), startLimit);
+            watch.of(ObjectLookup.service(start, request.getService()));
+            watches.add(watch);
+            if (closed) {
+                watch.stop();
+            }
+            watch.run(state, quorum);
+        } catch (RejectedException e) {
+            watch.fail(Statuses.of(e));
+        } catch (TimeoutException e) {
+            watch.fail(Statuses.of(e));
+        } catch (StatusException e) {
+            watch.fail(e);
+        } catch (InterruptedException e) {
+            watch.fail(Statuses.interrupted());
+        }
+    }
+
+    private void follow() {
+        try {
+            while (!closed) {
+                Optional<AppliedState.Change> change = changes.next();
+                change.ifPresent(step -> wake(step.delta()));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void wake(StateDelta delta) {
+        for (ServiceWatch watch : watches) {
+            if (concerns(delta, watch)) {
+                watch.wake();
+            }
+        }
+    }
+
+    /** A task is lost with its node, without a change of its own. */
+    private static boolean concerns(StateDelta delta, ServiceWatch watch) {
+        return delta.restored() || !delta.nodes().isEmpty() || delta.services().contains(watch.serviceId());
+    }
+
+    /** Watches that are open. */
+    public int open() {
+        return count.get();
+    }
+
+    /** Ends all watches: their clients may go on at another manager. */
+    @Override
+    public void close() {
+        closed = true;
+        changes.close();
+        watches.forEach(ServiceWatch::stop);
+    }
+}

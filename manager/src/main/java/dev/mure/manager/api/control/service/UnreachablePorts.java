@@ -1,0 +1,58 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Ports that tasks which run already can't be reached at: some runtimes see to that only when a task starts. */
+final class UnreachablePorts {
+
+    private record Target(boolean udp, int port) {}
+
+    private UnreachablePorts() {}
+
+    /** The name of a node with such a task; empty if all of them can stay. */
+    static Optional<String> node(ClusterState state, Service service, ServiceSpec before, ServiceSpec after) {
+        return targets(before).containsAll(targets(after))
+                ? Optional.empty()
+                : state.tasksOfService(service.getId())
+                        .stream()
+                        .filter(TaskStates::occupies)
+                        .flatMap(task -> state.node(task.getNodeId()).stream())
+                        .filter(node -> opensAtStart(node.getDescription()))
+                        .map(Node::getName)
+                        .sorted()
+                        .findFirst();
+    }
+
+    private static Set<Target> targets(ServiceSpec spec) {
+        return spec.getEndpoint().getPortsList().stream().map(UnreachablePorts::target).collect(Collectors.toSet());
+    }
+
+    private static Target target(IngressPort port) {
+        return new Target(port.getProtocol() == PortConfig.Protocol.UDP, port.getTargetPort());
+    }
+
+    private static boolean opensAtStart(NodeDescription node) {
+        return node.getPortsAtStart() || node.getRuntime().equals("process");
+    }
+
+    /** The same for new tasks. */
+    static TaskSpec anew(TaskSpec task) {
+        return task.toBuilder().setForceUpdate(task.getForceUpdate() + 1).build();
+    }
+
+    static String warning(String node) {
+        return "publish: its tasks are replaced, since those on " + node
+                + " can't be given another port while they run";
+    }
+}

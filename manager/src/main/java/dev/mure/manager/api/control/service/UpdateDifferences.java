@@ -1,0 +1,77 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecDifference;
+import dev.mure.v1.Difference;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** What an update changes, field by field. */
+public final class UpdateDifferences {
+
+    private UpdateDifferences() {}
+
+    /**
+     * Those of one update for people, a line each.
+     *
+     * @param wanted with ids of secrets, configs and networks
+     * @param mutations of the update
+     */
+    public static List<String> of(ClusterState state, Service service, ServiceSpec wanted, List<Mutation> mutations) {
+        String before = digest(state, service);
+        return Stream.concat(ofSpec(state, service, wanted).map(SpecDifference::line),
+                pushedAnew(mutations).map(revision -> "task.container.image: "
+                        + revision.getTask().getContainer().getImage() + " was pushed anew: "
+                        + (before.isEmpty() ? "(no digest)" : before) + " -> " + revision.getImageDigest()))
+                .toList();
+    }
+
+    /** The same for programs. */
+    static List<Difference> asData(ClusterState state, Service service, ServiceSpec wanted, List<Mutation> mutations) {
+        return Stream.concat(ofSpec(state, service, wanted),
+                pushedAnew(mutations).map(revision -> otherImage(digest(state, service), revision.getImageDigest())))
+                .toList();
+    }
+
+    /** Those of two revisions of a service, of which either may be the older. */
+    static List<Difference> between(ClusterState state, Revision from, Revision to) {
+        boolean otherImage = (from.getTagMoved() || to.getTagMoved())
+                && !from.getImageDigest().equals(to.getImageDigest())
+                && from.getTask().getContainer().getImage().equals(to.getTask().getContainer().getImage());
+        return Stream.concat(SpecDifference.of(named(state, from), named(state, to)).stream(),
+                otherImage ? Stream.of(otherImage(from.getImageDigest(), to.getImageDigest())) : Stream.empty())
+                .toList();
+    }
+
+    private static ServiceSpec named(ClusterState state, Revision revision) {
+        return PinnedNetworks.named(state, ServiceSpec.newBuilder().setTask(revision.getTask()).build());
+    }
+
+    private static Stream<Difference> ofSpec(ClusterState state, Service service, ServiceSpec wanted) {
+        ServiceSpec before = SpecDefaults.complete(new ServiceViews(state).spec(service));
+        return SpecDifference.of(PinnedNetworks.named(state, before),
+                PinnedNetworks.named(state, SpecDefaults.complete(wanted, before))).stream();
+    }
+
+    /** That a tag means another image than before no spec shows. */
+    private static Stream<Revision> pushedAnew(List<Mutation> mutations) {
+        return mutations.stream().map(Mutation::getPutRevision).filter(Revision::getTagMoved);
+    }
+
+    private static String digest(ClusterState state, Service service) {
+        return state.currentRevision(service).map(Revision::getImageDigest).orElse("");
+    }
+
+    private static Difference otherImage(String before, String after) {
+        Difference.Builder difference = Difference.newBuilder().setField("image_digest");
+        if (!before.isEmpty()) {
+            difference.setBefore(before);
+        }
+        return (after.isEmpty() ? difference : difference.setAfter(after)).build();
+    }
+}

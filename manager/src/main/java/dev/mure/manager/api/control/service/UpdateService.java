@@ -1,0 +1,241 @@
+package dev.mure.manager.api.control.service;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.api.control.SentFields;
+import dev.mure.manager.api.control.image.AnonymousVolumes;
+import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.rollout.RolloutControl;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.registry.ImageName;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.ImageChoice;
+import dev.mure.v1.ImageDetails;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.UpdateServiceResponse.Effect;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Replaces the spec of a service.
+ *
+ * <p>A changed task spec becomes a new revision; the rollout planner begins its rollout and takes over what the one before left
+ * half done. Every other update resumes a paused rollout, as Docker does, unless the request says otherwise or merely scales, which says
+ * nothing about the update that stopped. A changed policy holds for a rollout that is there as well.
+ *
+ * @param image what was looked up for it; another image than that of the current revision is a change like any other
+ * @param keepsRun whether a job continues its run whatever changes; otherwise it does so only for a change of its placement
+ */
+public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
+        boolean keepsRun) implements Decision<UpdateServiceResponse> {
+
+    public UpdateService(UpdateServiceRequest request, ResolvedImage image) {
+        this(request, image, false);
+    }
+
+    @Override
+    public DecisionResult<UpdateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Service service = ObjectLookup.service(pending, request.getService());
+        requireUnchangedSince(service);
+        if (ImportPhases.isUnderWay(service)) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
+                    + " is on its way from Docker Swarm: let 'mure import' finish, or type it again");
+        }
+        RequestChecks.requireValid(() -> SpecValidation.check(request.getSpec()));
+        ServiceSpec before = SpecDefaults.complete(new ServiceViews(pending).spec(service));
+        ServiceSpec after = SpecDefaults.complete(
+                ResolvedSpec.of(pending, service.getId(), request.getSpec()), before);
+        requireSameIdentity(before, after);
+        ResolvedSpec.requireVolumes(pending, before.getTask(), after.getTask());
+        RequestLogin login = ImageResolver.login(request);
+        login.requireFor(after.getTask());
+        String digest = pending.currentRevision(service).map(Revision::getImageDigest).orElse("");
+        boolean sameImage = image.digest().isEmpty() || image.digest().get().equals(digest);
+        if (!sameImage || !TaskPolicies.onlyDiffer(before.getTask(), after.getTask())) {
+            CurrentSpec current = new CurrentSpec(pending, service);
+            return keepsRun || (sameImage && current.continuesRun(TaskPolicies.with(after.getTask(), before.getTask())))
+                    ? newRevision(pending, service, after, login, digest, current.run(), List.of(),
+                            nowMillis)
+                    : newRevision(pending, service, after, login, digest(before, after, digest), 0, List.of(),
+                            nowMillis);
+        }
+        Optional<String> late = UnreachablePorts.node(pending, service, before, after);
+        return late.isPresent()
+                ? newRevision(pending, service, after.toBuilder().setTask(UnreachablePorts.anew(after.getTask())).build(),
+                        login, digest, 0, List.of(UnreachablePorts.warning(late.get())), nowMillis)
+                : change(pending, service, before, after, login, nowMillis);
+    }
+
+    /** Somebody changed the service since the client read it. */
+    static RejectedException outOfSequence(Service service, long version) {
+        return new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: service " + service.getName()
+                + " is at version " + service.getSpecVersion() + ", not " + Long.toUnsignedString(version)
+                + ": read it again and repeat the change");
+    }
+
+    private void requireUnchangedSince(Service service) throws RejectedException {
+        if (service.getSpecVersion() != request.getSpecVersion()) {
+            throw outOfSequence(service, request.getSpecVersion());
+        }
+        if (request.getIfRevision() != 0 && request.getIfRevision() != service.getRevision()) {
+            throw new RejectedException(RejectedException.Kind.CONFLICT, "if-revision: service " + service.getName() + " is at revision "
+                    + service.getRevision() + ", not " + Long.toUnsignedString(request.getIfRevision())
+                    + ": look at what changed and repeat the update");
+        }
+    }
+
+    private static void requireSameIdentity(ServiceSpec before, ServiceSpec after) throws RejectedException {
+        RequestChecks.require(after.getName().equals(before.getName()),
+                "renaming services is not supported: this one is called " + before.getName());
+        RequestChecks.require(after.getModeCase() == before.getModeCase(),
+                "service mode change is not allowed: remove the service and create it again");
+    }
+
+    /** The image of a new revision; empty if its first task finds it out. */
+    private String digest(ServiceSpec before, ServiceSpec after, String present) {
+        boolean kept = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_KEEP
+                && ImageName.same(before.getTask().getContainer().getImage(),
+                        after.getTask().getContainer().getImage());
+        return image.digest().orElse(kept ? present : "");
+    }
+
+    /** @param continuesRun the run of a job that goes on; 0 if none does */
+    private DecisionResult<UpdateServiceResponse> newRevision(ClusterState pending, Service service, ServiceSpec after,
+            RequestLogin login, String digest, long continuesRun, List<String> warnings, long nowMillis) {
+        long number = 1 + pending.revisionsOf(service.getId()).stream()
+                .mapToLong(Revision::getNumber)
+                .reduce(service.getRevision(), Math::max);
+        SentFields sent = sentFields(pending, service, after, digest);
+        Revision revision = sent.into(Revision.newBuilder())
+                .setServiceId(service.getId())
+                .setNumber(number)
+                .setTask(after.getTask())
+                .setImageDigest(digest)
+                .setContinuesRun(continuesRun)
+                .setTagMoved(CurrentSpec.tagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
+                .setHostnameIsNodeName(
+                        ExpandedSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
+                .build();
+        List<Mutation> mutations = new ArrayList<>(TaskPolicies.intoRevisions(pending, service, after.getTask()));
+        mutations.add(Mutation.newBuilder().setPutRevision(
+                image.describe(revision, pending.currentRevision(service), request.getImageChoice())).build());
+        mutations.add(put(pending, service, after, sent, number, nowMillis));
+        mutations.addAll(login.kept(service.getId()));
+        return decided(pending, service, Effect.NEW_REVISION, number, mutations, warnings);
+    }
+
+    private DecisionResult<UpdateServiceResponse> change(ClusterState pending, Service service, ServiceSpec before,
+            ServiceSpec after, RequestLogin login, long nowMillis) throws RejectedException {
+        List<Mutation> mutations = new ArrayList<>();
+        boolean changed = !after.equals(before);
+        if (changed || request.hasSent()) {
+            Optional<Revision> current = pending.currentRevision(service);
+            SentFields sent = sentFields(pending, service, after, current.map(Revision::getImageDigest).orElse(""));
+            mutations.addAll(TaskPolicies.intoRevisions(pending, service, after.getTask()));
+            current.filter(revision -> !sent.into(revision.toBuilder()).build().equals(revision))
+                    .map(revision -> sent.into(revision.toBuilder())
+                            .setTask(TaskPolicies.with(revision.getTask(), after.getTask())))
+                    .ifPresent(revision -> mutations.add(Mutation.newBuilder().setPutRevision(revision).build()));
+            mutations.add(put(pending, service, after, sent, service.getRevision(), nowMillis));
+            policyUnderWay(pending, service, before, after).ifPresent(mutations::add);
+        }
+        int written = mutations.size();
+        boolean resumes =
+                !request.getKeepPaused() && pending.rollout(service.getId()).filter(RolloutStates::paused).isPresent()
+                        && (!changed || !onlyScales(before, after));
+        if (resumes) {
+            mutations.addAll(resume(NextState.of(pending, mutations, nowMillis), service.getId(), nowMillis));
+        }
+        boolean resumed = !changed && mutations.size() > written;
+        mutations.addAll(login.kept(service.getId()));
+        if (image.details().isPresent()) {
+            NextState.of(pending, mutations, nowMillis).currentRevision(service).flatMap(image::widen)
+                    .ifPresent(wider -> mutations.add(Mutation.newBuilder().setPutRevision(wider).build()));
+        }
+        Effect other = !changed && mutations.size() == written ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
+        return decided(pending, service, resumed ? Effect.RESUMED : other, service.getRevision(), mutations,
+                List.of());
+    }
+
+    /** The rollout that is there goes on by the new policy, if that is the one it goes by and it is not over. */
+    private static Optional<Mutation> policyUnderWay(ClusterState pending, Service service, ServiceSpec before,
+            ServiceSpec after) {
+        return pending.rollout(service.getId())
+                .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout))
+                .filter(rollout -> !policyFor(rollout, after).equals(policyFor(rollout, before)))
+                .map(rollout -> rollout.toBuilder().setPolicy(policyFor(rollout, after)).build())
+                .map(rollout -> Mutation.newBuilder().setPutRollout(rollout).build());
+    }
+
+    private static UpdateConfig policyFor(Rollout rollout, ServiceSpec spec) {
+        return RolloutStates.rollback(rollout) ? spec.getRollback() : spec.getUpdate();
+    }
+
+    private static boolean onlyScales(ServiceSpec before, ServiceSpec after) {
+        return after.toBuilder().setReplicated(before.getReplicated()).build().equals(before);
+    }
+
+    private static List<Mutation> resume(ClusterState state, String serviceId, long nowMillis) throws RejectedException {
+        Service service = state.service(serviceId).orElseThrow();
+        return ControlRollout.mutationsOf(RolloutControl.resume(state, service, nowMillis));
+    }
+
+    /** Of the image that the service runs after the update. */
+    private ImageDetails details(ClusterState pending, Service service, long revision, List<Mutation> mutations) {
+        return image.details().or(() -> pending.revision(service.getId(), revision)
+                .or(() -> mutations.stream().map(Mutation::getPutRevision)
+                        .filter(put -> put.getNumber() == revision).findFirst())
+                .map(Revision::getImageDetails)).orElse(ImageDetails.getDefaultInstance());
+    }
+
+    /** An update by another route than Docker's API keeps the record, which still holds for the fields that do not change. */
+    private SentFields sentFields(ClusterState pending, Service service, ServiceSpec after, String digest) {
+        if (request.hasSent()) {
+            return SentFields.of(pending, request.getSpec(), request.getSent(), after);
+        }
+        Optional<Revision> current = pending.currentRevision(service);
+        SentFields kept = SentFields.of(service, current);
+        return current.map(Revision::getImageDigest).equals(Optional.of(digest)) ? kept : kept.withoutImage();
+    }
+
+    private static Mutation put(ClusterState pending, Service service, ServiceSpec after, SentFields sent,
+            long revision, long nowMillis) {
+        return Mutation.newBuilder()
+                .setPutService(StoredSpec.into(sent.into(service.toBuilder()), after)
+                        .setRevision(revision)
+                        .setPrevious(StoredSpec.previous(pending, service, revision).setUpdatedClockMillis(nowMillis)))
+                .build();
+    }
+
+    private DecisionResult<UpdateServiceResponse> decided(ClusterState pending, Service service, Effect effect,
+            long revision, List<Mutation> mutations, List<String> warnings) {
+        return new DecisionResult<>(mutations, Optional.empty(), UpdateServiceResponse.newBuilder()
+                .setId(service.getId())
+                .setEffect(effect)
+                .setRevision(revision)
+                .setIndex(NextState.index(pending, mutations))
+                .addAllWarnings(image.warnings())
+                .addAllWarnings(AnonymousVolumes.onUpdate(request.getSpec(),
+                        details(pending, service, revision, mutations)))
+                .addAllWarnings(warnings)
+                .addAllWarnings(SpecWarnings.of(request.getSpec()))
+                .addAllWarnings(PinnedNetworks.sharedAliases(pending, service.getId(), request.getSpec()))
+                .build());
+    }
+}

@@ -1,0 +1,5 @@
+/** Services, with their revisions, rollouts and tasks. */
+@NullMarked
+package dev.mure.manager.api.control.service;
+
+import org.jspecify.annotations.NullMarked;

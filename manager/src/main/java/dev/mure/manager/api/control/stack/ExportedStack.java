@@ -1,0 +1,77 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.api.control.service.PinnedNetworks;
+import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.ExportStackResponse;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackSpec;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What runs of a stack, by names and without ids, so that it holds in another cluster too. What is in secrets never leaves the managers. */
+record ExportedStack(ClusterState state, String name) {
+
+    ExportStackResponse answer() throws RejectedException {
+        List<Service> services = StackMembers.services(state, name);
+        if (services.isEmpty()) {
+            throw StackMembers.notFound(name);
+        }
+        Stack known = StackMembers.known(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        ExportStackResponse.Builder answer = ExportStackResponse.newBuilder();
+        if (StackStates.underWay(known.getRollout())) {
+            answer.addWarnings("stack " + name + " is being changed: this is what its services are just now");
+        }
+        StackSpec.Builder stack = answer.getStackBuilder().setName(name);
+        StackMembers.objects(state, name).forEach(object -> add(stack, object));
+        Set<String> names = services.stream().map(Service::getName).collect(Collectors.toSet());
+        Map<String, List<String>> dependencies = StackStates.dependencies(known);
+        Map<String, DeployedSettings> deployed = StackStates.deployed(known);
+        for (Service service : services) {
+            ServiceSpec spec = new ServiceViews(state).spec(service);
+            ServiceSpec.Builder exported = byNames(spec).toBuilder();
+            // Naming the default would make deployments of the export reset the number.
+            if (spec.getReplicated().getReplicas() == 1
+                    && !deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance())
+                            .getNamesReplicas()) {
+                exported.getReplicatedBuilder().clearReplicas();
+            }
+            stack.addServicesBuilder().setSpec(exported).addAllDependsOn(
+                    dependencies.getOrDefault(service.getName(), List.of()).stream().filter(names::contains).toList());
+            FileReference.in(spec.getTask()).flatMap(file -> file.in(state).stream()).filter(NamedObject::getSuperseded)
+                    .forEach(file -> answer.addWarnings("service " + service.getName() + " has another version of "
+                            + StackObjects.word(file.getKindCase()) + " " + file.getName()
+                            + " than the present one, which a deployment of this file gives it"));
+        }
+        return answer.build();
+    }
+
+    private static void add(StackSpec.Builder stack, NamedObject object) {
+        if (object.hasNetwork()) {
+            stack.addNetworksBuilder().setName(object.getName()).addAllLabels(object.getLabelsList())
+                    .setNetwork(object.getNetwork().toBuilder().clearLayout());
+        } else if (object.hasConfig()) {
+            stack.addConfigsBuilder().setName(object.getName()).addAllLabels(object.getLabelsList())
+                    .setData(object.getConfig().getData()).setTemplateDriver(object.getConfig().getTemplateDriver());
+        }
+    }
+
+    private ServiceSpec byNames(ServiceSpec spec) {
+        ServiceSpec.Builder named = PinnedNetworks.named(state, spec).toBuilder();
+        ContainerSpec.Builder container = named.getTaskBuilder().clearForceUpdate().getContainerBuilder();
+        container.getSecretsBuilderList().forEach(secret -> secret.clearSecretId().clearTemplateDriver());
+        container.getConfigsBuilderList().forEach(config -> config.clearConfigId().clearTemplateDriver());
+        return SpecDefaults.complete(named.build());
+    }
+}

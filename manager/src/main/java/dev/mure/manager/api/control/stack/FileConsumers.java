@@ -1,0 +1,81 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.features.NewFields;
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.control.service.PinnedFiles;
+import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.api.control.service.UpdateService;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import java.util.Comparator;
+import java.util.List;
+
+/** Finds the services of the whole cluster that use a secret or config which a deployment has replaced. */
+final class FileConsumers {
+
+    private static final int CONTINUED_RUNS = NewFields.in(Revision.newBuilder().setContinuesRun(1).build()).level();
+
+    private final ClusterState state;
+    private final List<NamedObject> current;
+
+    /** @param replacedIds any versions of the secrets and configs */
+    FileConsumers(ClusterState state, List<String> replacedIds) {
+        this.state = state;
+        this.current = replacedIds.stream()
+                .flatMap(id -> state.object(id).stream())
+                .flatMap(file -> state.objectNamed(file.getKindCase(), file.getName()).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** The ids of the current versions. */
+    List<String> currentIds() {
+        return current.stream().map(NamedObject::getId).toList();
+    }
+
+    /** The services that refer to another version than the current one, by name. */
+    List<Service> outdated() {
+        return current.isEmpty()
+                ? List.of()
+                : state.services().stream()
+                        .filter(service -> !service.getRemoved() && !outdatedFiles(service).isEmpty())
+                        .sorted(Comparator.comparing(Service::getName))
+                        .toList();
+    }
+
+    List<FileReference> outdatedFiles(Service service) {
+        return state.currentRevision(service).stream()
+                .flatMap(revision -> FileReference.in(revision.getTask()))
+                .filter(used -> current.stream().anyMatch(
+                        file -> used.isOf(file.getKindCase(), file.getName()) && !used.id().equals(file.getId())))
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Gives a job the current versions without running it again: its owner decides when it runs, and its work could
+     * not be rolled back. Returns false if an older manager rules that out.
+     */
+    boolean updateJob(TransactionBuilder series, Service job) throws RejectedException {
+        if (!series.state().mayUseLevel(CONTINUED_RUNS)) {
+            return false;
+        }
+        ServiceSpec spec = updated(new ServiceViews(series.state()).spec(job));
+        series.add(new UpdateService(StepApplier.request(job, spec).build(), ResolvedImage.NONE, true));
+        return true;
+    }
+
+    /** The spec with the current versions. */
+    ServiceSpec updated(ServiceSpec spec) {
+        ServiceSpec moved = spec;
+        for (NamedObject file : current) {
+            moved = PinnedFiles.move(moved, file.getKindCase(), file.getName(), file.getId());
+        }
+        return moved;
+    }
+}

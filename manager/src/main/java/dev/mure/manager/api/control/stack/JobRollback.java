@@ -1,0 +1,73 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.api.control.service.UpdateService;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.ManualChanges;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.SetDesiredState;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Rolls back a job, whose work can't be undone. An unfinished job stays with its tasks and their logs, but starts
+ * nothing more: a retry would run against the previous release.
+ */
+record JobRollback(TransactionBuilder series, Service job) {
+
+    /** Returns false if the job is to be removed instead: it never ran, or the deployment added it and it finished. */
+    boolean keep(StackStep.Builder step) throws RejectedException {
+        if (JobRuns.isFinished(series.state(), job)) {
+            return step.hasBefore();
+        }
+        List<Slot> slots = Slot.existingOf(series.state(), job.getId());
+        int attempted = (int) slots.stream().filter(this::wasAttempted).count();
+        if (attempted == 0) {
+            return false;
+        }
+        ServiceSpec.Builder spec = new ServiceViews(series.state()).spec(job).toBuilder();
+        spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+        if (spec.hasReplicatedJob()) {
+            spec.getReplicatedJobBuilder().setTotalCompletions(attempted);
+        }
+        series.add(new UpdateService(StepApplier.request(job, spec.build()).build(), ResolvedImage.NONE));
+        series.add(slots.stream().flatMap(slot -> cancel(slot).stream()).toList());
+        step.setDeployed(ManualChanges.record(spec.build(), false).toBuilder()
+                .setUnfinishedRevision(job.getRevision()));
+        return true;
+    }
+
+    private boolean wasAttempted(Slot slot) {
+        CurrentSpec current = new CurrentSpec(series.state(), job);
+        return slot.tasks().stream().anyMatch(task -> current.inRun(task)
+                && (TaskStates.ended(task) || JobRuns.isStarted(series.state(), task)));
+    }
+
+    /** Cancels the tasks that have not started. A global job would get a removed slot again, so it keeps the slot. */
+    private List<Mutation> cancel(Slot slot) {
+        boolean attempted = wasAttempted(slot);
+        TaskState desired = attempted || !job.hasGlobal() ? TaskState.TASK_STATE_REMOVE : TaskState.TASK_STATE_SHUTDOWN;
+        List<Mutation> mutations = new ArrayList<>();
+        for (Task task : slot.tasks()) {
+            boolean pending =
+                    TaskStates.wanted(task) && !TaskStates.ended(task) && !JobRuns.isStarted(series.state(), task);
+            if ((pending || !attempted) && TaskStates.before(task.getDesired().getState(), desired)) {
+                mutations.add(Mutation.newBuilder()
+                        .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(desired))
+                        .build());
+            }
+        }
+        return mutations;
+    }
+}

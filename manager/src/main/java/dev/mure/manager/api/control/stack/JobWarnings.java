@@ -1,0 +1,49 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.JobWaits;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Service;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import java.util.List;
+import java.util.Optional;
+
+/** Tells the user about the jobs that a deployment or rollback waits for, has left running, or keeps after a failure. */
+final class JobWarnings {
+
+    private JobWarnings() {}
+
+    /** One line each. A line has no time in it, so that a client can print it once. */
+    static List<String> of(ClusterState state, StackRollout rollout, long nowMillis) {
+        return rollout.getStepsList().stream()
+                .flatMap(step -> state.serviceByName(step.getServiceName()).filter(Service::hasJob)
+                        .flatMap(job -> of(state, rollout, step, job, nowMillis)).stream())
+                .toList();
+    }
+
+    private static Optional<String> of(ClusterState state, StackRollout rollout, StackStep step, Service job,
+            long nowMillis) {
+        boolean back = StackStates.rollback(rollout);
+        if (!JobRuns.isRunning(state, job)) {
+            return Optional.of("job " + job.getName() + " did not complete, and stays until the next deployment:"
+                    + " 'mure service logs " + job.getName() + "' shows its whole log")
+                    .filter(_ -> back && JobRuns.isAbandoned(state, job, step.getDeployed()));
+        }
+        if (JobWaits.isOverdue(step, nowMillis)) {
+            return Optional.of(overdue(job.getName())).filter(line -> back && !rollout.getMessage().contains(line));
+        }
+        return Optional.of("job " + job.getName() + " is still running, and the " + (back ? "rollback" : "deployment")
+                + " waits for it: " + stopCommand(job.getName()))
+                .filter(_ -> step.getWaitDeadlineClockMillis() > 0 && StackStates.underWay(rollout));
+    }
+
+    static String overdue(String job) {
+        return "job " + job + " did not finish within the progress deadline and keeps running: " + stopCommand(job);
+    }
+
+    private static String stopCommand(String job) {
+        return "'mure service rm " + job + "' stops it";
+    }
+}

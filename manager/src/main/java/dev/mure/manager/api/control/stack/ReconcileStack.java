@@ -1,0 +1,64 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.api.control.object.RemoveNetwork;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.StackRollout;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** What is next for a stack. Decided anew whenever something may have changed; its answer is whether there was something to do. */
+record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
+
+    /** So long one without services is kept, for whoever asks what became of it. */
+    private static final Duration AFTERLIFE = Duration.ofMinutes(10);
+
+    /** Stores a stack whose rollout begins or has turned, with the first turns taken. */
+    static void begin(TransactionBuilder series, IdSource ids, NamedObject stack) {
+        series.put(advanced(series, ids, stack));
+    }
+
+    @Override
+    public DecisionResult<Boolean> decide(ClusterState pending, long nowMillis) {
+        Optional<NamedObject> found = pending.object(id).filter(NamedObject::hasStack);
+        if (found.isEmpty()) {
+            return DecisionResult.unchanged(false);
+        }
+        NamedObject stack = found.get();
+        StackRollout rollout = stack.getStack().getRollout();
+        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
+        if (stack.getStack().getRemoved()) {
+            removeNetworks(series, stack.getName());
+        } else if (StackStates.underWay(rollout)) {
+            NamedObject next = advanced(series, ids, stack);
+            if (!next.equals(stack)) {
+                series.put(next);
+            }
+        } else if (nowMillis >= rollout.getEndedClockMillis() + AFTERLIFE.toMillis() && rollout.getStepsList().stream()
+                .allMatch(step -> step.getFilesOnly() || pending.serviceByName(step.getServiceName()).isEmpty())) {
+            series.removeObject(id);
+        }
+        return new DecisionResult<>(series.mutations(), Optional.empty(), !series.mutations().isEmpty(), rollout.getAuthor());
+    }
+
+    private static NamedObject advanced(TransactionBuilder series, IdSource ids, NamedObject stack) {
+        NamedObject.Builder next = stack.toBuilder();
+        new StackRolloutRound(series, ids, next.getStackBuilder().getRolloutBuilder()).advance();
+        return next.build();
+    }
+
+    /** When the last task has left them, and with them the stack itself. */
+    private void removeNetworks(TransactionBuilder series, String name) {
+        List<NamedObject> networks =
+                StackMembers.objects(series.state(), name).stream().filter(NamedObject::hasNetwork).toList();
+        if (networks.stream().noneMatch(network -> RemoveNetwork.waitsForStops(series.state(), network.getId()))) {
+            networks.forEach(network -> StackObjects.removeIfUnused(series, network));
+            series.removeObject(id);
+        }
+    }
+}

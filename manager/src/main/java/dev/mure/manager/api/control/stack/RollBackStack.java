@@ -1,0 +1,62 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.RollBackStackResponse;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import java.util.Map;
+import java.util.Optional;
+
+/** Takes the last deployment of a stack back that was not taken back yet. One that stopped on its way back tries again. */
+record RollBackStack(String name, IdSource ids, String author) implements Decision<RollBackStackResponse> {
+
+    @Override
+    public DecisionResult<RollBackStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Optional<NamedObject> known = StackMembers.known(pending, name);
+        Stack stack = known.map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        if (StackMembers.services(pending, name).isEmpty() && !StackStates.underWay(stack.getRollout())) {
+            throw StackMembers.notFound(name);
+        }
+        StackRollout target = StackStates.rollbackTarget(stack)
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "stack " + ObjectLookup.plain(name)
+                        + " has no earlier deployment to go back to: deploy the files that you want"));
+        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
+        if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
+            StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();
+            if (!StackStates.underWay(target)) {
+                catchUp(rollout, stack);
+            }
+            new StackRolloutRound(series, ids, rollout).turnBack("manually requested rollback");
+            Stack.Builder next = stack.toBuilder().setRollout(rollout);
+            if (target.getIndex() == stack.getPrevious().getIndex()) {
+                next.clearPrevious();
+            }
+            ReconcileStack.begin(series, ids, known.orElseThrow().toBuilder().setStack(next).build());
+        }
+        return new DecisionResult<>(series.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
+                .setRolloutIndex(target.getIndex())
+                .setIndex(NextState.index(pending, series.mutations()))
+                .build());
+    }
+
+    /** A finished rollout has expired deadlines, and a later one may have newer records of the services. */
+    private static void catchUp(StackRollout.Builder rollout, Stack stack) {
+        Map<String, DeployedSettings> deployed = StackStates.deployed(stack);
+        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+            step.clearWaitDeadlineClockMillis();
+            Optional.ofNullable(deployed.remove(step.getServiceName())).ifPresent(step::setDeployed);
+        }
+        deployed.forEach((service, record) -> rollout.addStepsBuilder().setServiceName(service).setDeployed(record));
+    }
+}

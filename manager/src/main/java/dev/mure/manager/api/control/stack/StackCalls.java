@@ -1,0 +1,95 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.ResultPage;
+import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.service.ImageResolver;
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.ListStacksRequest;
+import dev.mure.v1.PlanStackResponse;
+import dev.mure.v1.StackView;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/** Applications as one. */
+public final class StackCalls implements ControlMethods.Subject {
+
+    private final Decisions decisions;
+    private final IdSource ids;
+    private final LongSupplier stateClock;
+    private final ImageResolver images;
+
+    /**
+     * Those of one manager.
+     *
+     * @param ids for new objects
+     * @param stateClock the state clock in milliseconds
+     * @param agents of all managers
+     */
+    public StackCalls(Decisions decisions, ClusterReads reads, IdSource ids, LongSupplier stateClock,
+            AgentQueries agents) {
+        this.decisions = decisions;
+        this.ids = ids;
+        this.stateClock = stateClock;
+        this.images = new ImageResolver(reads, agents);
+    }
+
+    @Override
+    public void addTo(ControlMethods methods) {
+        methods.write(ControlGrpc.getDeployStackMethod(),
+                request -> new DeployStack(request, lookUp(request), ids, Caller.current().words()));
+        methods.answer(ControlGrpc.getPlanStackMethod(), request -> plan(request.getDeployment()));
+        methods.write(ControlGrpc.getRollBackStackMethod(),
+                request -> new RollBackStack(request.getStack(), ids, Caller.current().words()));
+        methods.write(ControlGrpc.getRemoveStackMethod(), request -> new RemoveStack(request.getStack(), ids));
+        methods.read(ControlGrpc.getExportStackMethod(),
+                (request, state) -> new ExportedStack(state, request.getStack()).answer());
+        methods.list(ControlGrpc.getListStacksMethod(), (request, state) -> list(state, request));
+    }
+
+    /** A wrong name of the stack is told as that, not as one of each service. */
+    private Map<String, ResolvedImage> lookUp(DeployStackRequest request) throws RejectedException, InterruptedException {
+        DeployStack.checkStructure(request.getStack());
+        return images.of(request);
+    }
+
+    /** The leader's thread only gives the state. */
+    private PlanStackResponse plan(DeployStackRequest request)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        Map<String, ResolvedImage> found = lookUp(request);
+        ClusterState state =
+                decisions.commit((pending, _) -> DecisionResult.unchanged(pending), LeaderForwarding.timeLeft());
+        DeployStackResponse planned =
+                new DeployStack(request, found, ids, "").decide(state, stateClock.getAsLong()).answer();
+        return PlanStackResponse.newBuilder()
+                .addAllChanges(planned.getChangesList())
+                .addAllWarnings(planned.getWarningsList())
+                .setIndex(state.index())
+                .build();
+    }
+
+    private ResultPage<StackView> list(ClusterState state, ListStacksRequest request) throws RejectedException {
+        StackViews stacks = new StackViews(state, stateClock.getAsLong());
+        for (String name : request.getNamesList()) {
+            stacks.require(name);
+        }
+        Stream<String> names = request.getNamesCount() == 0 ? stacks.names() : request.getNamesList().stream();
+        return ResultPage.of(names.distinct().sorted(), name -> PageCursor.of(name, ""), stacks::view,
+                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+    }
+}

@@ -1,0 +1,75 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.LeaderTask;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Has stacks go on while this manager leads. It changes services as requests do, with all that is checked there, of which planners know nothing.
+ */
+public final class StackController extends LeaderTask {
+
+    private static final Logger log = LoggerFactory.getLogger(StackController.class);
+
+    private static final Duration COMMIT = Duration.ofSeconds(5);
+
+    private final Decisions decisions;
+    private final Supplier<ClusterState> state;
+    private final LongSupplier stateClock;
+    private final IdSource ids;
+    private final Rest rest;
+
+    /**
+     * A duty; {@link #start} sets it going.
+     *
+     * @param state applied here
+     * @param stateClock in milliseconds
+     * @param ids for new services
+     * @param period how often it looks
+     */
+    public StackController(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
+            IdSource ids, Duration period, Rest rest) {
+        super("stacks-" + term, period);
+        this.decisions = decisions;
+        this.state = state;
+        this.stateClock = stateClock;
+        this.ids = ids;
+        this.rest = rest;
+    }
+
+    @Override
+    protected void look() throws InterruptedException {
+        ClusterState now = state.get();
+        boolean busy = false;
+        for (NamedObject stack : now.objects(KindCase.STACK)) {
+            busy |= stack.getStack().getRemoved() || StackStates.underWay(stack.getStack().getRollout());
+            // Most looks find nothing, and are none of the leader's one thread.
+            if (new ReconcileStack(stack.getId(), ids).decide(now, stateClock.getAsLong()).answer()) {
+                goOn(stack);
+            }
+        }
+        if (!busy) {
+            rest.awaitAfter(now);
+        }
+    }
+
+    private void goOn(NamedObject stack) throws InterruptedException {
+        try {
+            boolean _ = decisions.commit(new ReconcileStack(stack.getId(), ids), COMMIT);
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
+            log.debug("Could not go on with stack {}, trying again: {}", stack.getName(), e.getMessage());
+        }
+    }
+}

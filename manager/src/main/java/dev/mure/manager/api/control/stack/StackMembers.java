@@ -1,0 +1,61 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Label;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Service;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Finds what belongs to a stack, by whomever it was deployed. */
+final class StackMembers {
+
+    private StackMembers() {}
+
+    static RejectedException notFound(String name) {
+        return new RejectedException(RejectedException.Kind.NOT_FOUND,
+                "stack " + ObjectLookup.plain(name) + " not found: 'mure stack ls' shows those that there are");
+    }
+
+    /**
+     * What is noted of one that was deployed as one.
+     *
+     * @throws RejectedException if it is spelt otherwise: labels tell capitals apart, names don't
+     */
+    static Optional<NamedObject> known(ClusterState state, String name) throws RejectedException {
+        Optional<NamedObject> known = state.objectNamed(KindCase.STACK, name);
+        String spelling = known.map(NamedObject::getName).orElse(name);
+        RequestChecks.require(spelling.equals(name),
+                "stack " + ObjectLookup.plain(name) + ": there is one called " + spelling + ": spell it so");
+        return known;
+    }
+
+    /** By name. */
+    static List<Service> services(ClusterState state, String name) {
+        return state.services()
+                .stream()
+                .filter(service -> !service.getRemoved() && StackLabel.names(service.getLabelsList(), name))
+                .sorted(Comparator.comparing(Service::getName))
+                .toList();
+    }
+
+    /** Its secrets, configs and networks, by kind and name; never older versions. */
+    static List<NamedObject> objects(ClusterState state, String name) {
+        return Stream.of(KindCase.SECRET, KindCase.CONFIG, KindCase.NETWORK)
+                .flatMap(kind -> state.objects(kind).stream().sorted(Comparator.comparing(NamedObject::getName)))
+                .filter(object -> !object.getSuperseded() && StackLabel.names(object.getLabelsList(), name))
+                .toList();
+    }
+
+    /** For a refusal: whose something is. */
+    static String owner(List<Label> labels) {
+        return StackLabel.in(labels).map(stack -> "stack " + ObjectLookup.plain(stack)).orElse("no stack");
+    }
+}

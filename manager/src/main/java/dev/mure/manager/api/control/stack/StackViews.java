@@ -1,0 +1,132 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.planning.stack.JobWaits;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.planning.stack.StepEvaluator;
+import dev.mure.manager.planning.stack.StepStatus;
+import dev.mure.manager.planning.stack.ReadySteps;
+import dev.mure.manager.planning.stack.StackRollbackPlan;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceView;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackServiceView;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.StackStep.Progress;
+import dev.mure.v1.StackView;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** How users see stacks. */
+final class StackViews {
+
+    private final ClusterState state;
+    private final long nowMillis;
+    private final Map<String, SortedSet<String>> services = new HashMap<>();
+    private final Map<String, Stack> stacks = new HashMap<>();
+
+    StackViews(ClusterState state, long nowMillis) {
+        this.state = state;
+        this.nowMillis = nowMillis;
+        for (Service service : state.services()) {
+            StackLabel.in(service.getLabelsList()).filter(_ -> !service.getRemoved())
+                    .ifPresent(stack -> services.computeIfAbsent(stack, _ -> new TreeSet<>()).add(service.getName()));
+        }
+        state.objects(KindCase.STACK).stream().filter(object -> !object.getStack().getRemoved())
+                .forEach(object -> stacks.put(object.getName(), object.getStack()));
+    }
+
+    /** Those that have services, or are about to. */
+    Stream<String> names() {
+        return Stream.concat(services.keySet().stream(), stacks.entrySet().stream()
+                .filter(stack -> StackStates.underWay(stack.getValue().getRollout())).map(Map.Entry::getKey));
+    }
+
+    /** One whose first deployment was taken back is in no list, but who asks for it hears why. */
+    void require(String name) throws RejectedException {
+        if (!services.containsKey(name) && !stacks.containsKey(name)) {
+            throw StackMembers.notFound(name);
+        }
+    }
+
+    StackView view(String name) {
+        Stack stack = stacks.getOrDefault(name, Stack.getDefaultInstance());
+        StackRollout rollout = stack.getRollout();
+        StackView.Builder view = summary(rollout).setName(name)
+                .setCanRollBack(StackStates.rollbackTarget(stack).isPresent())
+                .addAllWarnings(JobWarnings.of(state, rollout, nowMillis));
+        SortedMap<String, StepStatus> statuses = StepEvaluator.judge(state, rollout, nowMillis);
+        JobWaits jobs = new JobWaits(state, rollout, nowMillis);
+        ReadySteps turns = new ReadySteps(state, rollout, jobs);
+        SortedSet<String> others = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
+        for (StackStep step : rollout.getStepsList()) {
+            if (others.remove(step.getServiceName()) || ReadySteps.isOpen(step)) {
+                List<String> awaited = step.getProgress() == Progress.WAITING ? turns.awaited(step) : List.of();
+                Optional<String> job = jobs.holder(step).filter(_ -> awaited.isEmpty());
+                boolean mayStay = StackStates.rollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
+                view.addServices(counted(step.getServiceName())
+                        .addAllDependsOn(step.getDependsOnList())
+                        .setProgress(step.getProgress())
+                        .setGoes(step.getGoes() && ReadySteps.isOpen(step) && !mayStay)
+                        .setMessage(job.map(holder -> waitsForJob(step, holder)).orElseGet(() -> awaited.isEmpty()
+                                ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::words)
+                                        .orElse("")
+                                : "waits for " + String.join(", ", awaited))));
+            }
+        }
+        others.forEach(service -> view.addServices(counted(service)));
+        if (!statuses.isEmpty() && statuses.values().stream().allMatch(one -> one.kind() == StepStatus.Kind.PAUSED)) {
+            view.setState(RolloutState.ROLLOUT_STATE_PAUSED)
+                    .setMessage(statuses.firstKey() + ": " + statuses.sequencedValues().getFirst().words());
+        }
+        return view.build();
+    }
+
+    private static String waitsForJob(StackStep step, String job) {
+        return "waits for " + (job.equals(step.getServiceName()) ? "its current run" : "job " + job) + " to finish";
+    }
+
+    private static StackView.Builder summary(StackRollout rollout) {
+        StackView.Builder view = StackView.newBuilder()
+                .setRolloutIndex(rollout.getIndex())
+                .setState(rollout.getState())
+                .setMessage(rollout.getMessage())
+                .setAuthor(rollout.getAuthor())
+                .setFailedService(rollout.getFailedService());
+        if (rollout.hasStartedAt()) {
+            view.setStartedAt(rollout.getStartedAt());
+        }
+        if (rollout.hasFailure()) {
+            view.setFailure(rollout.getFailure());
+        }
+        if (rollout.hasEndedAt()) {
+            view.setEndedAt(rollout.getEndedAt());
+        }
+        return view;
+    }
+
+    private StackServiceView.Builder counted(String name) {
+        StackServiceView.Builder view = StackServiceView.newBuilder().setName(name);
+        state.serviceByName(name).ifPresent(service -> {
+            ServiceView shown = new ServiceViews(state).service(service);
+            view.setGoodTasks(service.hasJob() ? shown.getCompletedTasks() : shown.getRunningTasks())
+                    .setDesiredTasks(service.hasGlobal()
+                            ? shown.getDesiredTasks() + shown.getCompletedTasks()
+                            : service.getReplicated().getReplicas());
+        });
+        return view;
+    }
+}

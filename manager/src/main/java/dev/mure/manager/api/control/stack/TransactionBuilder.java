@@ -1,0 +1,67 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Decisions of which each sees what the ones before lead to, committed as one. */
+final class TransactionBuilder {
+
+    private final long nowMillis;
+    private final List<Mutation> mutations = new ArrayList<>();
+    private ClusterState state;
+    private long bytes;
+
+    TransactionBuilder(ClusterState state, long nowMillis) {
+        this.state = state;
+        this.nowMillis = nowMillis;
+    }
+
+    /** From here on, to try something. */
+    TransactionBuilder branch() {
+        return new TransactionBuilder(state, nowMillis);
+    }
+
+    /** Adds a decision; if it is refused nothing is added. */
+    <R> DecisionResult<R> add(Decision<R> decision) throws RejectedException {
+        DecisionResult<R> decided = decision.decide(state, nowMillis);
+        add(decided.mutations());
+        return decided;
+    }
+
+    void put(NamedObject object) {
+        add(List.of(Mutation.newBuilder().setPutObject(object.toBuilder().clearMeta()).build()));
+    }
+
+    void removeObject(String id) {
+        add(List.of(Mutation.newBuilder().setRemoveObject(id).build()));
+    }
+
+    void add(List<Mutation> more) {
+        state = NextState.of(state, more, nowMillis);
+        mutations.addAll(more);
+        bytes += more.stream().mapToLong(Mutation::getSerializedSize).sum();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    ClusterState state() {
+        return state;
+    }
+
+    long nowMillis() {
+        return nowMillis;
+    }
+
+    List<Mutation> mutations() {
+        return List.copyOf(mutations);
+    }
+}

@@ -1,0 +1,32 @@
+package dev.mure.manager.api.control.swarm;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.enrolment.ClusterAuthority;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.SetTaskHistoryLimitResponse;
+import java.util.List;
+import java.util.Optional;
+
+/** Says how many tasks of each slot are kept. */
+public record SetTaskHistoryLimit(int limit) implements Decision<SetTaskHistoryLimitResponse> {
+
+    /** Every manager has all tasks in memory, and a service that crashes adds to them for ever. */
+    private static final int MOST = 1_000;
+
+    @Override
+    public DecisionResult<SetTaskHistoryLimitResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        RequestChecks.require(limit >= 0 && limit <= MOST, "task history limit: must be from 0 to " + MOST);
+        Cluster cluster = ClusterAuthority.of(pending).cluster();
+        List<Mutation> mutations = cluster.getTaskHistoryLimit() == limit
+                ? List.of()
+                : List.of(Mutation.newBuilder().setPutCluster(cluster.toBuilder().setTaskHistoryLimit(limit)).build());
+        return new DecisionResult<>(mutations, Optional.empty(),
+                SetTaskHistoryLimitResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+    }
+}

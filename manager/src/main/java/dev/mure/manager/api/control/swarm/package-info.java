@@ -1,0 +1,5 @@
+/** The cluster as a whole. */
+@NullMarked
+package dev.mure.manager.api.control.swarm;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,103 @@
+package dev.mure.manager.api.control.trust;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.enrolment.CertificateTime;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.trust.Certificates;
+import dev.mure.trust.OperatorKey;
+import dev.mure.v1.ClientCertificate;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.IssueClientCertificateRequest;
+import dev.mure.v1.IssueClientCertificateResponse;
+import dev.mure.v1.RenewClientCertificateRequest;
+import dev.mure.v1.RenewClientCertificateResponse;
+import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HexFormat;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The certificates of operators: gives them out, and knows which were revoked. Whom one was given to is kept in the state and logged.
+ *
+ * @param random for serial numbers
+ * @param wallTime what certificates are dated by
+ */
+public record ClientCertificates(RandomGenerator random, InstantSource wallTime) {
+
+    private static final Logger log = LoggerFactory.getLogger(ClientCertificates.class);
+
+    private static final int ID_BYTES = 6;
+
+    IssueClientCertificateResponse issue(IssueClientCertificateRequest request, Decisions decisions)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        PublicKey key = key(request.getPublicKey());
+        Instant now = CertificateTime.now(wallTime);
+        IssueClientCertificate.Granted granted = decisions.commit(
+                new IssueClientCertificate(request, digest(key), Caller.current(), now), LeaderForwarding.timeLeft());
+        return IssueClientCertificateResponse.newBuilder()
+                .setCertificate(sign(key, granted, now))
+                .setRootCertificate(granted.authority().signingRoot())
+                .setIndex(granted.index())
+                .build();
+    }
+
+    RenewClientCertificateResponse renew(RenewClientCertificateRequest request, Decisions decisions)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        PublicKey key = key(request.getPublicKey());
+        Instant now = CertificateTime.now(wallTime);
+        IssueClientCertificate.Granted granted = decisions.commit(
+                new RenewClientCertificate(digest(key), Caller.current(), now), LeaderForwarding.timeLeft());
+        return RenewClientCertificateResponse.newBuilder()
+                .setCertificate(sign(key, granted, now))
+                .setIndex(granted.index())
+                .build();
+    }
+
+    private ByteString sign(PublicKey key, IssueClientCertificate.Granted granted, Instant now) throws RejectedException {
+        X509Certificate certificate =
+                granted.authority().authority().issue(key, granted.holder(), granted.valid(), random, now);
+        log.info("Client certificate {} ({}) was given to {}, good until {}, by {}", id(digest(key)),
+                granted.holder().role().unit(), granted.holder().name(), certificate.getNotAfter().toInstant(),
+                Caller.current().words());
+        return ByteString.copyFrom(Certificates.encoded(certificate));
+    }
+
+    private static PublicKey key(ByteString der) throws RejectedException {
+        try {
+            return OperatorKey.parse(der.toByteArray());
+        } catch (IllegalArgumentException e) {
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
+        }
+    }
+
+    private static ByteString digest(PublicKey key) {
+        return ByteString.copyFrom(Certificates.sha256(key.getEncoded()));
+    }
+
+    /** By which users know a certificate. */
+    static String id(ByteString keyDigest) {
+        return HexFormat.of().formatHex(keyDigest.substring(0, Math.min(ID_BYTES, keyDigest.size())).toByteArray());
+    }
+
+    /** Whether a certificate was revoked, as far as this state knows. */
+    public static boolean revoked(ClusterState state, X509Certificate certificate) {
+        ByteString digest = digest(certificate.getPublicKey());
+        return state.cluster()
+                .map(Cluster::getClientCertificatesList)
+                .stream()
+                .flatMap(known -> known.stream())
+                .filter(ClientCertificate::getRevoked)
+                .anyMatch(known -> known.getKeyDigest().equals(digest));
+    }
+}

@@ -1,0 +1,41 @@
+package dev.mure.manager.api.control.trust;
+
+import com.google.protobuf.Duration;
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.enrolment.ClusterAuthority;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.SetCertificateLifetimeResponse;
+import java.util.List;
+import java.util.Optional;
+
+/** Says how long the next certificates of nodes are good. */
+record SetCertificateLifetime(Duration lifetime) implements Decision<SetCertificateLifetimeResponse> {
+
+    private static final Duration SHORTEST = Durations.fromHours(1);
+    /** Removed nodes and revoked keys are remembered for a day longer than this. */
+    private static final Duration LONGEST = Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis());
+
+    @Override
+    public DecisionResult<SetCertificateLifetimeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        RequestChecks.require(Durations.isValid(lifetime) && Durations.compare(lifetime, SHORTEST) >= 0
+                && Durations.compare(lifetime, LONGEST) <= 0,
+                "certificate lifetime: must be from "
+                        + Durations.toHours(SHORTEST) + "h to " + Durations.toHours(LONGEST) + "h (90 days)");
+        Cluster cluster = ClusterAuthority.of(pending).cluster();
+        List<Mutation> mutations = cluster.hasCertificateLifetime() && cluster.getCertificateLifetime().equals(lifetime)
+                ? List.of()
+                : List.of(Mutation.newBuilder()
+                        .setPutCluster(cluster.toBuilder().setCertificateLifetime(lifetime))
+                        .build());
+        return new DecisionResult<>(mutations, Optional.empty(),
+                SetCertificateLifetimeResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+    }
+}

@@ -1,0 +1,82 @@
+package dev.mure.manager.api.control.trust;
+
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.control.swarm.SetTaskHistoryLimit;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.CertificateRole;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RotateJoinTokenRequest;
+import dev.mure.v1.SwarmUpdate;
+import dev.mure.v1.UpdateSwarmResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Changes several settings of the cluster in one transaction. Each step sees the result of the steps before it. */
+record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
+        implements
+            Decision<UpdateSwarmResponse> {
+
+    /** The cluster object is written with every change of leader, so it has to stay small. */
+    private static final int SENT_SETTINGS_BYTES = 16 << 10;
+
+    @Override
+    public DecisionResult<UpdateSwarmResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        long version = EncryptionKeys.cluster(pending).getMeta().getVersion();
+        if (update.hasVersion() && update.getVersion() != version) {
+            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence");
+        }
+        List<Mutation> mutations = new ArrayList<>();
+        ClusterState state = pending;
+        for (Decision<?> step : steps(pending)) {
+            List<Mutation> more = step.decide(state, nowMillis).mutations();
+            mutations.addAll(more);
+            state = NextState.of(state, more, nowMillis);
+        }
+        return new DecisionResult<>(mutations, Optional.empty(),
+                UpdateSwarmResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+    }
+
+    private List<Decision<?>> steps(ClusterState pending) {
+        List<Decision<?>> steps = new ArrayList<>();
+        if (update.hasSentSettings()) {
+            steps.add((Decision<Boolean>) (state, _) -> storeSentSettings(state));
+        }
+        if (update.hasTaskHistoryLimit()) {
+            steps.add(new SetTaskHistoryLimit(update.getTaskHistoryLimit()));
+        }
+        if (update.hasCertificateLifetime()) {
+            steps.add(new SetCertificateLifetime(update.getCertificateLifetime()));
+        }
+        if (update.getRotateWorkerToken()) {
+            steps.add(rotateToken(CertificateRole.CERTIFICATE_ROLE_WORKER));
+        }
+        if (update.getRotateManagerToken()) {
+            steps.add(rotateToken(CertificateRole.CERTIFICATE_ROLE_MANAGER));
+        }
+        // Turning autolock on creates a new key anyway, and turning it off leaves none to rotate.
+        if (update.hasAutolock() && update.getAutolock() != EncryptionKeys.unlockKeyOf(pending).isPresent()) {
+            steps.add(keys.setAutolock(update.getAutolock()));
+        } else if (update.getRotateUnlockKey()) {
+            steps.add(keys.rotateUnlockKey());
+        }
+        return steps;
+    }
+
+    private Decision<?> rotateToken(CertificateRole role) {
+        return tokens.rotate(RotateJoinTokenRequest.newBuilder().setRole(role).build());
+    }
+
+    /** Writes the cluster even if the settings are the same, because a swarm's version rises with every update. */
+    private DecisionResult<Boolean> storeSentSettings(ClusterState state) throws RejectedException {
+        RequestChecks.require(update.getSentSettingsBytes().size() <= SENT_SETTINGS_BYTES,
+                "the swarm's labels and settings are larger than 16 KiB: use fewer or shorter labels");
+        Cluster.Builder cluster = EncryptionKeys.cluster(state).toBuilder().setSentSettings(update.getSentSettings());
+        return new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(cluster).build()), Optional.empty(), true);
+    }
+}

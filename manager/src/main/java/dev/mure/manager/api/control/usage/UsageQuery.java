@@ -1,0 +1,134 @@
+package dev.mure.manager.api.control.usage;
+
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.Deadline;
+import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.MeasureTasks;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TasksMeasured;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Asks nodes what their tasks use, all at once. Whoever wants to know while a node is being asked, or just after, gets that answer: so a node
+ * has one question of this manager at most, however many callers there are. Thread-safe.
+ */
+public final class UsageQuery {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration SHARED = Duration.ofSeconds(2);
+    /** Of the build that first answers questions. */
+    private static final int ANSWERING = 4;
+    private static final String TOO_OLD = "its agent is of a build that does not measure";
+    private static final String NOT_CONNECTED = "its agent is not connected";
+    private static final String LATE = "its agent did not answer within " + TIMEOUT.toSeconds() + "s";
+    private static final AgentQuestion QUESTION =
+            AgentQuestion.newBuilder().setMeasureTasks(MeasureTasks.getDefaultInstance()).build();
+
+    private record Answer(TasksMeasured measured, Deadline shared) {}
+
+    private final AppliedState state;
+    private final AgentQueries agents;
+    private final LongSupplier nanoTime;
+    /** By node. Guarded by this. */
+    private final Map<String, Future<Answer>> asked = new HashMap<>();
+
+    public UsageQuery(AppliedState state, AgentQueries agents, LongSupplier nanoTime) {
+        this.state = state;
+        this.agents = agents;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Of all tasks. */
+    public UsageReport ofAll() throws InterruptedException {
+        ClusterState now = state.current();
+        return of(now, now.tasks());
+    }
+
+    /** Of some; only their nodes are asked. */
+    UsageReport of(ClusterState now, Collection<Task> tasks) throws InterruptedException {
+        Map<String, List<Task>> byNode =
+                tasks.stream().filter(UsageQuery::hasProgram).collect(Collectors.groupingBy(Task::getNodeId));
+        List<Node> nodes = byNode.keySet().stream().map(now::node).flatMap(Optional::stream).toList();
+        Map<String, Future<Answer>> coming = ask(nodes.stream().filter(node -> obstacle(node).isEmpty()).toList());
+        Deadline end = Deadline.in(TIMEOUT);
+        List<UsageReport.Part> parts = new ArrayList<>();
+        for (Node node : nodes) {
+            Future<Answer> answer = coming.get(node.getId());
+            parts.add(new UsageReport.Part(node, byNode.getOrDefault(node.getId(), List.of()),
+                    answer == null ? nothing(obstacle(node).orElseThrow()) : await(answer, end)));
+        }
+        return new UsageReport(now, parts);
+    }
+
+    /** One that is not healthy yet uses memory too. */
+    private static boolean hasProgram(Task task) {
+        return TaskStates.running(task) || task.getStatus().getState() == TaskState.TASK_STATE_STARTING;
+    }
+
+    /** Why it is no use to ask. */
+    private static Optional<String> obstacle(Node node) {
+        if (node.getState() == NodeState.NODE_STATE_DOWN) {
+            return Optional.of("it is down");
+        }
+        return node.getDescription().getFeatureLevel() < ANSWERING ? Optional.of(TOO_OLD) : Optional.empty();
+    }
+
+    private synchronized Map<String, Future<Answer>> ask(List<Node> nodes) {
+        asked.values().removeIf(answer -> answer.isDone()
+                && (answer.state() != Future.State.SUCCESS || answer.resultNow().shared().isOver()));
+        return nodes.stream()
+                .collect(Collectors.toMap(Node::getId, node -> asked.computeIfAbsent(node.getId(), this::begin)));
+    }
+
+    /** On a thread of its own: the caller that began it may leave while others wait. */
+    private Future<Answer> begin(String nodeId) {
+        FutureTask<Answer> asking = new FutureTask<>(() -> new Answer(answerOf(nodeId), Deadline.in(SHARED, nanoTime)));
+        Thread.ofVirtual().name("usage-of-" + nodeId).start(asking);
+        return asking;
+    }
+
+    private TasksMeasured answerOf(String nodeId) throws InterruptedException {
+        try {
+            AgentAnswer answer = agents.ask(nodeId, QUESTION, TIMEOUT);
+            return answer.hasTasksMeasured() ? answer.getTasksMeasured() : nothing(TOO_OLD);
+        } catch (StatusException e) {
+            return nothing(e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED ? LATE : NOT_CONNECTED);
+        }
+    }
+
+    private static TasksMeasured await(Future<Answer> answer, Deadline end) throws InterruptedException {
+        try {
+            return answer.get(end.left().toNanos(), TimeUnit.NANOSECONDS).measured();
+        } catch (TimeoutException e) {
+            return nothing(LATE);
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("asking a node what its tasks use", e);
+        }
+    }
+
+    private static TasksMeasured nothing(String why) {
+        return TasksMeasured.newBuilder().setTrouble(why).build();
+    }
+}

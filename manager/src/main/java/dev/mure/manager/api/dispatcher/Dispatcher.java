@@ -1,0 +1,187 @@
+package dev.mure.manager.api.dispatcher;
+
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.KnownLeader;
+import dev.mure.manager.api.common.AgentReporter;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentQuestion;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Holds the sessions of this manager's agents together with what wakes them: changes of the state, time, answers of the leader. */
+public final class Dispatcher implements AgentQueries, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(Dispatcher.class);
+    private static final Duration TICK = Duration.ofMillis(100);
+
+    /** Each change of a route goes to every agent: so a manager sends a thousand such messages a second at most, and what comes meanwhile shares the next. */
+    private static final Duration ROUTES_PAUSE_PER_SESSION = Duration.ofMillis(1);
+
+    private final AppliedState applied;
+    private final IdSource ids;
+    private final ReportQueue reports;
+    private final SessionRegistry sessions;
+    private final AppliedState.Changes changes;
+    private final AppliedState.Changes routeChanges;
+    private final CountDownLatch stopped = new CountDownLatch(1);
+
+    /**
+     * A dispatcher that serves when {@link #start} was called.
+     *
+     * @param managerId node id of this manager
+     * @param ids where session ids come from
+     * @param nanoTime monotonic time in nanoseconds
+     */
+    public Dispatcher(String managerId, AppliedState applied, KnownLeader leadership, AgentReporter reports, IdSource ids,
+            LongSupplier nanoTime) {
+        this.applied = applied;
+        this.ids = ids;
+        this.reports = new ReportQueue(managerId, reports, nanoTime);
+        sessions = new SessionRegistry(managerId, applied, leadership, this.reports, nanoTime);
+        changes = applied.subscribe("dispatcher", _ -> true);
+        routeChanges = applied.subscribe("routes", _ -> true);
+    }
+
+    /** Follows the state and the time on threads of its own. */
+    public void start() {
+        startWithoutClock();
+        Thread.ofVirtual().name("dispatcher-clock").start(this::watchTime);
+    }
+
+    /** For tests, which call {@link #tick} themselves. */
+    void startWithoutClock() {
+        Thread.ofVirtual().name("dispatcher-reports").start(reports::run);
+        Thread.ofVirtual().name("dispatcher-state").start(this::follow);
+        Thread.ofVirtual().name("dispatcher-routes").start(this::followRoutes);
+    }
+
+    /** The service to put behind the gRPC door. */
+    public DispatchService service(DispatchService.AgentCalls streams) {
+        return new DispatchService(this, streams);
+    }
+
+    /** How many agents have a session here. */
+    public int sessionCount() {
+        return sessions.size();
+    }
+
+    /** How many sessions were opened here since the process began. */
+    public long openedSessions() {
+        return sessions.openedCount();
+    }
+
+    /** Streams that are open, with or without a session. */
+    public int streamCount() {
+        return sessions.streamCount();
+    }
+
+    /** Sessions of which something is waiting to be reported. */
+    public int reportsWaiting() {
+        return reports.waiting();
+    }
+
+    /** The highest report number of an agent that is waiting. */
+    long newestWaiting() {
+        return reports.newestWaiting();
+    }
+
+    /** When any agent was last heard of. */
+    long lastHeardNanos() {
+        return sessions.lastHeardNanos();
+    }
+
+    /** Asks an agent whose session this manager holds. */
+    @Override
+    public AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
+            throws StatusException, InterruptedException {
+        AgentSession session = sessions.of(nodeId)
+                .orElseThrow(() -> Status.UNAVAILABLE
+                        .withDescription("this manager holds no session of node " + nodeId)
+                        .asException());
+        CompletableFuture<AgentAnswer> answer = session.ask(
+                question.toBuilder().setPatience(Durations.fromMillis(timeout.toMillis())).build());
+        try {
+            return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw Status.fromThrowable(e).asException();
+        } catch (TimeoutException e) {
+            throw Status.DEADLINE_EXCEEDED
+                    .withDescription("node " + nodeId + " has not answered within " + timeout.toMillis() + " ms")
+                    .asException();
+        } finally {
+            answer.cancel(false);
+        }
+    }
+
+    void connected(AgentStream stream, Caller caller) {
+        AgentSession session = new AgentSession(ids.next(), caller, stream, applied, sessions, reports,
+                sessions.routes());
+        stream.start(session);
+        sessions.add(session);
+        Thread.ofVirtual().name("agent-session-" + session.id()).start(session::run);
+    }
+
+    /** Looks at the time. One caller at a time. */
+    void tick() {
+        sessions.tick();
+    }
+
+    private void follow() {
+        try {
+            while (stopped.getCount() > 0) {
+                changes.next().ifPresent(change -> sessions.changed(change.state(), change.delta()));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void followRoutes() {
+        try {
+            int told = sessions.routesChanged(applied.current(), StateDelta.RESTORED);
+            while (!stopped.await(told * ROUTES_PAUSE_PER_SESSION.toNanos(), TimeUnit.NANOSECONDS)) {
+                told = routeChanges.next().map(change -> sessions.routesChanged(change.state(), change.delta()))
+                        .orElse(0);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void watchTime() {
+        try {
+            while (!stopped.await(TICK.toNanos(), TimeUnit.NANOSECONDS)) {
+                tick();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            log.error("The dispatcher's clock stopped: sessions of dead agents are not noticed any more", e);
+            throw e;
+        }
+    }
+
+    /** Ends all sessions; their agents go to another manager. */
+    @Override
+    public void close() {
+        stopped.countDown();
+        sessions.close();
+        changes.close();
+        routeChanges.close();
+        reports.close();
+    }
+}

@@ -1,0 +1,66 @@
+package dev.mure.manager.api.dispatcher;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.FileContent;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Task;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * What one session has sent of secrets and configs: a node gets those of the tasks that it is to run, each once, and is told when it needs one
+ * no more. Used by one thread.
+ */
+final class NodeFiles {
+
+    private Set<String> sent = new HashSet<>();
+
+    /** What is to be sent before these tasks. */
+    List<FileContent> changes(ClusterState state, Collection<Task> tasks) {
+        TreeMap<String, ByteString> needed = new TreeMap<>();
+        for (Task task : tasks) {
+            if (TaskStates.wanted(task) && !TaskStates.ended(task)) {
+                references(state, task)
+                        .forEach(reference -> reference.in(state)
+                                .ifPresent(file -> needed.put(file.getId(), dataOf(file))));
+            }
+        }
+        List<FileContent> changes = new ArrayList<>();
+        needed.forEach((id, data) -> {
+            if (!sent.contains(id)) {
+                changes.add(FileContent.newBuilder().setId(id).setData(data).build());
+            }
+        });
+        sent.stream().filter(id -> !needed.containsKey(id)).sorted()
+                .forEach(id -> changes.add(FileContent.newBuilder().setId(id).build()));
+        sent = new HashSet<>(needed.keySet());
+        return changes;
+    }
+
+    /** Whether the node holds none. */
+    boolean isEmpty() {
+        return sent.isEmpty();
+    }
+
+    static boolean hasAny(ClusterState state, Task task) {
+        return references(state, task).findAny().isPresent();
+    }
+
+    private static Stream<FileReference> references(ClusterState state, Task task) {
+        return state.revision(task.getServiceId(), task.getRevision()).map(Revision::getTask).stream()
+                .flatMap(FileReference::in);
+    }
+
+    private static ByteString dataOf(NamedObject file) {
+        return file.hasSecret() ? file.getSecret().getData() : file.getConfig().getData();
+    }
+}

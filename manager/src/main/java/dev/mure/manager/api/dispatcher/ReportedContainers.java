@@ -1,0 +1,39 @@
+package dev.mure.manager.api.dispatcher;
+
+import com.google.protobuf.CodedOutputStream;
+import dev.mure.manager.planning.network.NodeContainers;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.Heartbeat;
+import java.util.Optional;
+
+/** The plain containers that a session's agent last reported. Used by the session's thread. */
+final class ReportedContainers {
+
+    /** A report must fit into a transaction; containers beyond this have no names on other nodes. */
+    private static final int MAX_BYTES = 256 << 10;
+
+    private Optional<AttachedContainers> heard = Optional.empty();
+
+    /** Returns what the state lacks. Every heartbeat asks, so a report that was lost is sent again. */
+    Optional<AttachedContainers> uncommitted(Heartbeat heartbeat, ClusterState state, String nodeId) {
+        if (heartbeat.hasContainers()) {
+            heard = Optional.of(bounded(heartbeat.getContainers()));
+        }
+        return heard.filter(containers -> NodeContainers.update(state, nodeId, containers).isPresent());
+    }
+
+    private static AttachedContainers bounded(AttachedContainers all) {
+        AttachedContainers.Builder kept = AttachedContainers.newBuilder();
+        int bytes = 0;
+        for (AttachedContainer container : all.getContainersList()) {
+            bytes += CodedOutputStream.computeMessageSize(1, container);
+            if (bytes > MAX_BYTES) {
+                break;
+            }
+            kept.addContainers(container);
+        }
+        return kept.build();
+    }
+}

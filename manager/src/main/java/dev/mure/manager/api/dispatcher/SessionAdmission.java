@@ -1,0 +1,126 @@
+package dev.mure.manager.api.dispatcher;
+
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.KnownLeader;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.planning.storage.PredecessorNodes;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.Hello;
+import dev.mure.v1.Neighbour;
+import dev.mure.v1.Node;
+import io.grpc.Status;
+import java.util.List;
+import java.util.Optional;
+
+/** Whether this manager can serve an agent now. */
+final class SessionAdmission {
+
+    private static final int MAX_ID = 64;
+    private static final int MAX_NAME = 255;
+    /** So many ids still fit into one report. */
+    private static final int MAX_HELD = 10_000;
+    private static final int MAX_NEIGHBOURS = 1_000;
+
+    private SessionAdmission() {}
+
+    /** Why not; empty if it can. */
+    static Optional<Status> obstacle(Hello hello, Caller caller, ClusterState state, KnownLeader leadership) {
+        return malformed(hello)
+                .or(() -> notItself(hello, caller))
+                .or(() -> foreign(hello, state))
+                .or(() -> removed(hello, state))
+                .or(() -> copied(hello, state))
+                .or(() -> undecided(hello, state))
+                .or(() -> notNow(hello, state, leadership));
+    }
+
+    /** The tasks of the agent that this manager does not know. */
+    static List<String> unknownTasks(Hello hello, ClusterState state) {
+        return hello.getHeldTaskIdsList().stream().filter(id -> state.task(id).isEmpty()).distinct().toList();
+    }
+
+    private static Optional<Status> malformed(Hello hello) {
+        if (hello.getNodeId().isEmpty() || hello.getNodeId().length() > MAX_ID
+                || hello.getNodeName().length() > MAX_NAME) {
+            return Optional
+                    .of(Status.INVALID_ARGUMENT.withDescription("the agent's Hello has no valid node id and name"));
+        }
+        if (hello.getHeldTaskIdsCount() > MAX_HELD
+                || hello.getHeldTaskIdsList().stream().anyMatch(id -> id.isEmpty() || id.length() > MAX_ID)) {
+            return Optional.of(Status.INVALID_ARGUMENT
+                    .withDescription("the agent's Hello names too many tasks, or one without a valid id"));
+        }
+        boolean crowded = hello.getNeighboursCount() > MAX_NEIGHBOURS || hello.getVolumesCount() > MAX_HELD
+                || hello.getNeighboursList().stream().mapToInt(Neighbour::getVolumesCount).sum() > MAX_HELD;
+        return crowded
+                ? Optional.of(Status.INVALID_ARGUMENT
+                        .withDescription("the agent's Hello names too many nodes or volumes of its machine"))
+                : Optional.empty();
+    }
+
+    private static Optional<Status> notItself(Hello hello, Caller caller) {
+        return caller.isNode(hello.getNodeId())
+                ? Optional.empty()
+                : Optional.of(Status.PERMISSION_DENIED.withDescription("the agent says that it is node "
+                        + hello.getNodeId() + ", its certificate does not"));
+    }
+
+    /** The door looks when the stream begins; the node may have been removed since. */
+    private static Optional<Status> removed(Hello hello, ClusterState state) {
+        return state.nodeRemoved(hello.getNodeId())
+                ? Optional.of(Statuses.removed(hello.getNodeId()))
+                : Optional.empty();
+    }
+
+    /**
+     * Another process has a session of the node. If it has ended, that is known in a moment; else two agents would push each other out for
+     * ever, each with tasks of its own.
+     */
+    private static Optional<Status> copied(Hello hello, ClusterState state) {
+        String process = hello.getDescription().getProcess();
+        return state.node(hello.getNodeId())
+                .filter(node -> node.hasSession() && node.getSession().getLostClockMillis() == 0)
+                .map(Node::getDescription)
+                .filter(other -> !process.isEmpty() && !other.getProcess().isEmpty()
+                        && !other.getProcess().equals(process))
+                .map(other -> SessionRegistry.tryAnother("another agent with this data folder is at work on "
+                        + other.getHostname() + ": if this folder is a copy of that one's, stop this agent, empty the"
+                        + " folder and join as a new node; else"));
+    }
+
+    /** What the machine has of another node is this one's as soon as that one is known to be down, and not if it comes back. */
+    private static Optional<Status> undecided(Hello hello, ClusterState state) {
+        return hello.getNeighboursList()
+                .stream()
+                .map(Neighbour::getNodeId)
+                .filter(node -> PredecessorNodes.isAway(state, node))
+                .findFirst()
+                .map(node -> SessionRegistry.tryAnother("this machine has containers of node " + node
+                        + ", which has just gone: whether it comes back is known in a moment"));
+    }
+
+    private static Optional<Status> foreign(Hello hello, ClusterState state) {
+        String clusterId = state.cluster().map(Cluster::getId).orElse("");
+        boolean foreign =
+                !clusterId.isEmpty() && !hello.getClusterId().isEmpty() && !hello.getClusterId().equals(clusterId);
+        return foreign
+                ? Optional.of(Status.FAILED_PRECONDITION.withDescription("this agent belongs to cluster "
+                        + hello.getClusterId()
+                        + ", this manager to cluster " + clusterId
+                        + ": start the agent with the address of its own cluster, or with an empty data folder"))
+                : Optional.empty();
+    }
+
+    private static Optional<Status> notNow(Hello hello, ClusterState state, KnownLeader leadership) {
+        long epoch = state.cluster().map(Cluster::getEpoch).orElse(0L);
+        boolean behind = hello.getClusterEpoch() > epoch
+                || (hello.getClusterEpoch() == epoch && hello.getAppliedIndex() > state.index());
+        if (state.cluster().isEmpty() || behind) {
+            return Optional.of(SessionRegistry.tryAnother("this manager has applied less than the agent was told before"));
+        }
+        return leadership.leaderId().isEmpty()
+                ? Optional.of(SessionRegistry.tryAnother("this manager knows no leader"))
+                : Optional.empty();
+    }
+}

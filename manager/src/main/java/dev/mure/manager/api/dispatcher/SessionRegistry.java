@@ -1,0 +1,269 @@
+package dev.mure.manager.api.dispatcher;
+
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.KnownLeader;
+import dev.mure.manager.api.enrolment.DesiredMembership;
+import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.state.limits.Limits;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.Node;
+import dev.mure.v1.Session;
+import dev.mure.v1.SessionLost;
+import dev.mure.v1.Task;
+import dev.mure.v1.VolumeHolder;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * The sessions that this manager holds, one per node, and the losses of those that the state says it holds and it does not: after a
+ * restart, after a stream's end, after an opening that was committed when nobody expected it any more.
+ */
+final class SessionRegistry {
+
+    private record ManagerList(long index, List<String> addresses) {}
+
+    private final String managerId;
+    private final AppliedState applied;
+    private final KnownLeader leadership;
+    private final ReportQueue reports;
+    private final LongSupplier nanoTime;
+    private final RouteCache routes = new RouteCache();
+    private final SessionTiming timing = new SessionTiming();
+    /** All, from their first moment; by node only those that said who they are. */
+    private final Set<AgentSession> all = ConcurrentHashMap.newKeySet();
+    private final Map<String, AgentSession> byNode = new ConcurrentHashMap<>();
+    /** By node: the newest session that its agent ended. */
+    private final Map<String, String> endedByAgent = new ConcurrentHashMap<>();
+    private final LongAdder opened = new LongAdder();
+    private volatile ManagerList managers = new ManagerList(0, List.of());
+    private volatile boolean closed;
+    private Optional<String> leader = Optional.empty();
+    private long leaderSeenNanos;
+    /** State index of the last change; for the thread that follows them. */
+    private long seenIndex;
+
+    SessionRegistry(String managerId, AppliedState applied, KnownLeader leadership, ReportQueue reports,
+            LongSupplier nanoTime) {
+        this.managerId = managerId;
+        this.applied = applied;
+        this.leadership = leadership;
+        this.reports = reports;
+        this.nanoTime = nanoTime;
+        leaderSeenNanos = nanoTime.getAsLong();
+    }
+
+    static Status tryAnother(String why) {
+        return Status.UNAVAILABLE.withDescription(why + ": try another manager");
+    }
+
+    RouteCache routes() {
+        return routes;
+    }
+
+    /** The addresses of the managers, which take a pass over all nodes: it is made once for all sessions. */
+    List<String> managers(ClusterState state) {
+        ManagerList known = managers;
+        if (known.index() != state.index()) {
+            known = new ManagerList(state.index(), DesiredMembership.managers(state));
+            managers = known;
+        }
+        return known.addresses();
+    }
+
+    KnownLeader leadership() {
+        return leadership;
+    }
+
+    SessionTiming timing() {
+        return timing;
+    }
+
+    long nanoTime() {
+        return nanoTime.getAsLong();
+    }
+
+    int size() {
+        return byNode.size();
+    }
+
+    int streamCount() {
+        return all.size();
+    }
+
+    /** The session that this manager holds of a node. */
+    Optional<AgentSession> of(String nodeId) {
+        return Optional.ofNullable(byNode.get(nodeId));
+    }
+
+    /** Sessions that were opened since the process began. */
+    long openedCount() {
+        return opened.sum();
+    }
+
+    long lastHeardNanos() {
+        return all.stream().mapToLong(AgentSession::heardNanos).max().orElse(0);
+    }
+
+    /** A stream was opened. */
+    void add(AgentSession session) {
+        all.add(session);
+        if (closed || all.size() > Limits.SESSIONS) {
+            session.end(tryAnother(
+                    closed ? "this manager is stopping" : "this manager has " + Limits.SESSIONS + " agents"));
+        }
+        if (all.stream().filter(other -> other.isFrom(session)).count() > Limits.STREAMS_OF_A_NODE) {
+            session.end(Status.RESOURCE_EXHAUSTED.withDescription(
+                    "this node has " + Limits.STREAMS_OF_A_NODE + " streams already: is another agent running with its"
+                            + " certificate?"));
+        }
+    }
+
+    /** The session knows its node: an older one of that node ends. */
+    boolean admit(AgentSession session) {
+        AgentSession older = byNode.put(session.nodeId(), session);
+        opened.increment();
+        if (older != null) {
+            older.end(tryAnother("the node opened a newer session"));
+        }
+        return !session.over();
+    }
+
+    /** The session has ended; if the state says that it is held, that is a loss. */
+    void gone(AgentSession session) {
+        all.remove(session);
+        if (session.endedByAgent() && byNode.get(session.nodeId()) == session) {
+            // Before the session is missed: whoever misses it reports its loss.
+            endedByAgent.put(session.nodeId(), session.id());
+        }
+        if (byNode.remove(session.nodeId(), session)) {
+            applied.current().node(session.nodeId())
+                    .ifPresentOrElse(this::reportLoss, () -> endedByAgent.remove(session.nodeId()));
+        }
+    }
+
+    /** Wakes the sessions that a change concerns, and reports what is lost. */
+    void changed(ClusterState state, StateDelta delta) {
+        if (delta.restored()) {
+            all.forEach(AgentSession::anythingChanged);
+            reportLosses(state);
+            return;
+        }
+        boolean managersMayDiffer =
+                delta.nodes().stream().anyMatch(id -> state.node(id).map(Node::hasManager).orElse(true));
+        if (managersMayDiffer || delta.cluster()) {
+            all.forEach(AgentSession::anythingChanged);
+        } else {
+            concerned(state, delta).map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::anythingChanged);
+            changedTasks(state, delta).forEach((session, ids) -> session.tasksChanged(state, ids));
+        }
+        seenIndex = state.index();
+        for (String id : delta.nodes()) {
+            state.node(id).ifPresentOrElse(this::reportLoss, () -> endedByAgent.remove(id));
+        }
+    }
+
+    /** Returns how many sessions have other routes to send. */
+    int routesChanged(ClusterState state, StateDelta delta) {
+        if (routes.changed(state, delta)) {
+            all.forEach(AgentSession::wake);
+            return size();
+        }
+        // A new session waits for routes that are as new as its opening.
+        delta.nodes().stream().map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::wake);
+        return 0;
+    }
+
+    private Map<AgentSession, List<String>> changedTasks(ClusterState state, StateDelta delta) {
+        Map<AgentSession, List<String>> tasks = new HashMap<>();
+        BiConsumer<String, String> add = (taskId, nodeId) -> of(nodeId)
+                .ifPresent(session -> tasks.computeIfAbsent(session, _ -> new ArrayList<>()).add(taskId));
+        delta.tasks().forEach(id -> state.task(id).ifPresent(task -> add.accept(id, task.getNodeId())));
+        delta.forgotten().forEach(add);
+        return tasks;
+    }
+
+    /** The ids of the nodes for which more has changed than their tasks. */
+    private Stream<String> concerned(ClusterState state, StateDelta delta) {
+        Stream<String> withVolumes = delta.objects()
+                .stream()
+                .flatMap(id -> state.object(id).stream())
+                .flatMap(object -> object.getVolume().getHoldersList().stream())
+                .filter(VolumeHolder::getDeleting)
+                .map(VolumeHolder::getNodeId);
+        // Agents know the published ports of their tasks' services, and a revision's policies are changed in place.
+        Stream<String> withServices = delta.services()
+                .stream()
+                .flatMap(id -> state.service(id).stream())
+                .filter(service -> service.getMeta().getVersion() > seenIndex || state.revisionsOf(service.getId())
+                        .stream().anyMatch(revision -> revision.getMeta().getVersion() > seenIndex))
+                .flatMap(service -> state.tasksOfService(service.getId()).stream())
+                .map(Task::getNodeId);
+        Stream<String> withLogins = ServiceLogins.concerned(state, delta.objects()).map(Task::getNodeId);
+        return Stream
+                .of(delta.nodes().stream(), withVolumes, withServices,
+                        withLogins)
+                .flatMap(nodes -> nodes)
+                .distinct();
+    }
+
+    private void reportLosses(ClusterState state) {
+        state.nodes().forEach(this::reportLoss);
+    }
+
+    private void reportLoss(Node node) {
+        Session session = node.getSession();
+        boolean lost = session.getManagerId().equals(managerId) && session.getLostClockMillis() == 0
+                && Optional.ofNullable(byNode.get(node.getId())).filter(held -> held.id().equals(session.getId()))
+                        .isEmpty();
+        if (lost) {
+            reports.lose(SessionLost.newBuilder()
+                    .setNodeId(node.getId())
+                    .setSessionId(session.getId())
+                    .setEndedByAgent(session.getId().equals(endedByAgent.get(node.getId())))
+                    .build());
+        }
+    }
+
+    /** Looks at the time: agents that fell silent, a leader that is gone or new. For one thread. */
+    void tick() {
+        long now = nanoTime.getAsLong();
+        ClusterState state = applied.current();
+        for (AgentSession session : all) {
+            if (now - session.heardNanos() > timing.silenceNanos(state, session.phase())) {
+                session.end(Status.UNAVAILABLE.withDescription(session.phase() == AgentSession.Phase.SERVING
+                        ? "no heartbeat for three periods"
+                        : "the session could not be opened in time: try another manager"));
+            }
+        }
+        Optional<String> before = leader;
+        leader = leadership.leaderId();
+        if (leader.isPresent()) {
+            leaderSeenNanos = now;
+        } else if (now - leaderSeenNanos > timing.leaderlessNanos(state)) {
+            all.forEach(session -> session.end(tryAnother("this manager has lost the leader")));
+        }
+        boolean newLeader = leader.isPresent() && !leader.equals(before);
+        if (newLeader) {
+            reportLosses(state);
+            all.forEach(session -> session.reportRoutes(state));
+        }
+        reports.tick(newLeader);
+    }
+
+    void close() {
+        closed = true;
+        all.forEach(session -> session.end(tryAnother("this manager is stopping")));
+    }
+}

@@ -1,0 +1,100 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.node.docker.ApiVersions;
+import dev.mure.v1.FileKind;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The part of Docker's Engine API that is about the swarm. It is a client of the Control API and has no other way to the state: who calls, what
+ * they may do, how much of it, and which manager does it are decided there.
+ */
+public final class DockerApi {
+
+    /** As clients are told. */
+    public static final String VERSION = ApiVersions.NEWEST;
+
+    private static final Pattern VERSIONED = Pattern.compile("/v(\\d{1,4})\\.(\\d{1,4})(/.*)");
+    private static final Set<String> SUBJECTS = Set.of("_ping", "auth", "build", "commit", "configs", "containers",
+            "distribution", "events", "exec", "grpc", "images", "info", "networks", "nodes", "plugins", "secrets",
+            "services",
+            "session", "swarm", "system", "tasks", "version", "volumes");
+
+    private final DockerRouter routes = new DockerRouter();
+    private final String swarm;
+
+    private DockerApi(String swarm) {
+        this.swarm = swarm;
+        SystemEndpoints.greet(routes);
+    }
+
+    /** That of a manager that is locked. */
+    public static DockerApi locked() {
+        DockerApi api = new DockerApi("locked");
+        new LockedSwarmEndpoints().addTo(api.routes);
+        return api;
+    }
+
+    /** @param random for ids and for the names of services that have none */
+    public DockerApi(RandomGenerator random) {
+        this("active/manager");
+        RequestIdFactory requests = new RequestIdFactory(random);
+        new ServiceEndpoints(requests).addTo(routes);
+        new TaskEndpoints().addTo(routes);
+        new NodeEndpoints(requests).addTo(routes);
+        new FileEndpoints(FileKind.FILE_KIND_SECRET, "secrets", requests).addTo(routes);
+        new FileEndpoints(FileKind.FILE_KIND_CONFIG, "configs", requests).addTo(routes);
+        new NetworkEndpoints(requests).addTo(routes);
+        new SwarmEndpoints(requests).addTo(routes);
+        new LogEndpoints().addTo(routes);
+        new EventEndpoints().addTo(routes);
+        new SystemEndpoints().addTo(routes);
+    }
+
+    /**
+     * What a path asks for, without the version that may stand before it; empty if it is no path of Docker's.
+     *
+     * @throws DockerApiException for a version that this does not speak
+     */
+    public static Optional<List<String>> path(String path) throws DockerApiException {
+        Matcher versioned = VERSIONED.matcher(path);
+        String rest = versioned.matches() ? versioned.group(3) : path;
+        List<String> segments = List.of(rest.substring(Math.min(1, rest.length())).split("/"));
+        if (!versioned.matches()) {
+            return Optional.of(segments).filter(all -> SUBJECTS.contains(all.getFirst()));
+        }
+        int minor = Integer.parseInt(versioned.group(2));
+        String version = versioned.group(1) + '.' + minor;
+        boolean first = versioned.group(1).equals("1");
+        if (!first || minor > ApiVersions.NEWEST_MINOR) {
+            throw new DockerApiException(400,
+                    "client version " + version + " is too new. Maximum supported API version is " + VERSION);
+        }
+        if (minor < ApiVersions.OLDEST_MINOR) {
+            throw new DockerApiException(400, "client version " + version + " is too old. Minimum supported API version is 1."
+                    + ApiVersions.OLDEST_MINOR + ", please upgrade your client to a newer version");
+        }
+        return Optional.of(segments);
+    }
+
+    /** How this manager stands to its swarm, as clients are told with each answer. */
+    public String swarm() {
+        return swarm;
+    }
+
+    /** Never fails: what goes wrong is an answer too. */
+    public DockerResponse answer(DockerRequest request) {
+        try {
+            return routes.find(request).answer(request);
+        } catch (DockerApiException e) {
+            return DockerResponse.of(e);
+        } catch (InvalidFieldException e) {
+            return DockerResponse.of(DockerApiException.of(e));
+        }
+    }
+}

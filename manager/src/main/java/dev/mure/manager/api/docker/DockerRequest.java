@@ -1,0 +1,148 @@
+package dev.mure.manager.api.docker;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import com.google.protobuf.Timestamp;
+import dev.mure.docker.JsonObjectReader;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.node.Deadline;
+import dev.mure.v1.OutcomeUnknown;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.io.StringReader;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a client of Docker's asks.
+ *
+ * @param path its segments, without the version
+ * @param registryLogin the header {@code X-Registry-Auth}; empty without
+ * @param control the Control API, called as this client
+ * @param lastShown kept with the connection
+ */
+public record DockerRequest(String method, List<String> path, Map<String, String> query, String registryLogin,
+        String body,
+        Channel control, PollState lastShown) {
+
+    /** A client that follows an update ends with the first error: so long it waits for managers to find a leader. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration PAUSE = Duration.ofMillis(200);
+    /** Up to the year 5138. */
+    private static final Pattern TIME = Pattern.compile("(\\d{1,11})(?:\\.(\\d{1,9}))?");
+    private static final Set<String> UNTRUE = Set.of("", "0", "no", "false", "none");
+
+    /** What the path names: {@code /services/ID/update}. */
+    String id() {
+        return path.get(1);
+    }
+
+    /** Whether a parameter says yes; any text but a few does. */
+    boolean asksFor(String parameter) {
+        return !UNTRUE.contains(query.getOrDefault(parameter, "").toLowerCase(Locale.ROOT));
+    }
+
+    /** The version of the object that was read before this change. */
+    long version(String kind) throws DockerApiException {
+        String version = query.getOrDefault("version", "");
+        try {
+            return Long.parseUnsignedLong(version);
+        } catch (NumberFormatException e) {
+            throw new DockerApiException(400, "invalid " + kind + " version '" + version + "': expected a number");
+        }
+    }
+
+    /** A time in seconds since 1970; empty if the client names none. */
+    Optional<Timestamp> time(String parameter) throws DockerApiException {
+        String text = query.getOrDefault(parameter, "");
+        if (text.isEmpty()) {
+            return Optional.empty();
+        }
+        Matcher time = TIME.matcher(text);
+        if (!time.matches()) {
+            throw new DockerApiException(400,
+                    "invalid " + parameter + " '" + text + "': expected a time in seconds since 1970");
+        }
+        String decimals = Objects.requireNonNullElse(time.group(2), "");
+        return Optional.of(Timestamp.newBuilder()
+                .setSeconds(Long.parseLong(time.group(1)))
+                .setNanos(Integer.parseInt((decimals + "000000000").substring(0, 9)))
+                .build());
+    }
+
+    ListFilters filters(String... known) throws DockerApiException {
+        return ListFilters.parse(query.getOrDefault("filters", ""), Set.of(known));
+    }
+
+    /** The body. */
+    JsonObjectReader fields() throws DockerApiException {
+        return new JsonObjectReader(object(body, "request body"));
+    }
+
+    static JsonObject object(String text, String what) throws DockerApiException {
+        if (text.isBlank()) {
+            throw new DockerApiException(400, "invalid JSON: got EOF while reading " + what);
+        }
+        try {
+            JsonReader reader = new JsonReader(new StringReader(text));
+            reader.setStrictness(Strictness.STRICT);
+            JsonElement json = JsonParser.parseReader(reader);
+            if (json instanceof JsonObject object && reader.peek() == JsonToken.END_DOCUMENT) {
+                return object;
+            }
+        } catch (JsonParseException | IOException e) {
+            // The library's own words are about Java.
+        }
+        throw new DockerApiException(400, "invalid JSON: the " + what + " must be one object");
+    }
+
+    /**
+     * Calls the Control API. Where managers are between two leaders, or one was lost with the answer, the same request is sent again: it has an id by
+     * which nothing is done twice.
+     */
+    <Q, R> R call(MethodDescriptor<Q, R> rpc, Q request) throws DockerApiException {
+        Deadline timeout = Deadline.in(TIMEOUT);
+        while (true) {
+            try {
+                return ClientCalls.blockingUnaryCall(control, rpc, CallOptions.DEFAULT, request);
+            } catch (StatusRuntimeException e) {
+                if (!mayPass(e) || timeout.isOver()) {
+                    throw DockerApiException.of(e.getStatus());
+                }
+            }
+            pause();
+        }
+    }
+
+    /** For a moment, before something is asked again. */
+    static void pause() throws DockerApiException {
+        try {
+            Thread.sleep(PAUSE);
+        } catch (InterruptedException e) {
+            throw DockerApiException.of(Statuses.interrupted().getStatus());
+        }
+    }
+
+    private static boolean mayPass(StatusRuntimeException e) {
+        String detail = Statuses.trailers(e).get(Statuses.DETAIL);
+        return e.getStatus().getCode() == Status.Code.UNAVAILABLE
+                || OutcomeUnknown.getDescriptor().getFullName().equals(detail);
+    }
+}

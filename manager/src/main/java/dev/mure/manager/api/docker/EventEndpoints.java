@@ -1,0 +1,56 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.docker.EventDocument;
+import dev.mure.node.template.JsonTreeWriter;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.Event;
+import dev.mure.v1.Label;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
+import io.grpc.CallOptions;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Iterator;
+import java.util.stream.Stream;
+
+/** {@code docker events}: a line of JSON for each. */
+final class EventEndpoints {
+
+    private static final String[] FILTERS =
+            Stream.concat(EventDocument.FILTERS.stream(), EventDocument.FILTERS_OF_ENGINES.stream())
+                    .toArray(String[]::new);
+
+    void addTo(DockerRouter routes) {
+        routes.add("GET", "events", EventEndpoints::follow);
+    }
+
+    private static DockerResponse follow(DockerRequest request) throws DockerApiException {
+        WatchEventsRequest.Builder wanted = WatchEventsRequest.newBuilder();
+        request.time("since").ifPresent(wanted::setSince);
+        request.time("until").ifPresent(wanted::setUntil);
+        request.filters(FILTERS).values().forEach((key, values) -> values
+                .forEach(value -> wanted.addFilters(Label.newBuilder().setKey(key).setValue(value))));
+        try {
+            Iterator<WatchEventsResponse> answers = ClientCalls.blockingServerStreamingCall(request.control(),
+                    ControlGrpc.getWatchEventsMethod(), CallOptions.DEFAULT, wanted.build());
+            // The first comes at once, or says why there is none.
+            WatchEventsResponse first = answers.next();
+            return new DockerResponse.Streamed(DockerResponse.JSON, sink -> {
+                write(first, sink);
+                while (answers.hasNext()) {
+                    write(answers.next(), sink);
+                }
+            });
+        } catch (StatusRuntimeException e) {
+            throw DockerApiException.of(e.getStatus());
+        }
+    }
+
+    private static void write(WatchEventsResponse answer, DockerResponse.Sink sink) throws IOException {
+        for (Event event : answer.getEventsList()) {
+            sink.write((JsonTreeWriter.compact(EventDocument.of(event)) + '\n').getBytes(StandardCharsets.UTF_8));
+        }
+    }
+}

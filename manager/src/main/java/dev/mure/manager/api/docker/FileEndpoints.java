@@ -1,0 +1,129 @@
+package dev.mure.manager.api.docker;
+
+import com.google.protobuf.ByteString;
+import dev.mure.docker.JsonObjectReader;
+import dev.mure.docker.FileDocument;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.node.template.TemplateObject;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.CreateFileRequest;
+import dev.mure.v1.FileKind;
+import dev.mure.v1.FileView;
+import dev.mure.v1.ListFilesRequest;
+import dev.mure.v1.RemoveFileRequest;
+import dev.mure.v1.UpdateFileRequest;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** {@code docker secret} or {@code docker config}. */
+final class FileEndpoints {
+
+    private final FileKind kind;
+    private final String path;
+    private final RequestIdFactory requests;
+
+    /** @param path where they are: {@code secrets} or {@code configs} */
+    FileEndpoints(FileKind kind, String path, RequestIdFactory requests) {
+        this.kind = kind;
+        this.path = path;
+        this.requests = requests;
+    }
+
+    void addTo(DockerRouter routes) {
+        routes.add("GET", path, this::list)
+                .add("POST", path + "/create", this::create)
+                .add("GET", path + "/*", this::inspect)
+                .add("POST", path + "/*/update", this::update)
+                .add("DELETE", path + "/*", this::remove);
+    }
+
+    private DockerResponse list(DockerRequest request) throws DockerApiException {
+        ListFilters filters = request.filters("id", "name", "names", "label");
+        List<Object> documents = new ArrayList<>();
+        for (FileView file : request.call(ControlGrpc.getListFilesMethod(),
+                ListFilesRequest.newBuilder().setKind(kind).setWithData(true).build()).getFilesList()) {
+            if (isNamed(file, filters) && filters.fitLabels("label", file.getLabelsList())) {
+                documents.add(FileDocument.of(file, kind));
+            }
+        }
+        return DockerResponse.json(documents);
+    }
+
+    /** Unlike in other lists, a swarm shows what matches any of these keys, and ignores the case of names. */
+    private static boolean isNamed(FileView file, ListFilters filters) {
+        String name = file.getName();
+        return Stream.of("id", "name", "names").allMatch(key -> filters.of(key).isEmpty())
+                || filters.of("id").stream().anyMatch(file.getId()::startsWith)
+                || filters.of("name").stream()
+                        .anyMatch(prefix -> name.regionMatches(true, 0, prefix, 0, prefix.length()))
+                || filters.of("names").stream().anyMatch(name::equalsIgnoreCase);
+    }
+
+    private DockerResponse inspect(DockerRequest request) throws DockerApiException {
+        return DockerResponse.json(FileDocument.of(find(request, true), kind));
+    }
+
+    private FileView find(DockerRequest request, boolean withData) throws DockerApiException {
+        return request.call(ControlGrpc.getListFilesMethod(),
+                ListFilesRequest.newBuilder().setKind(kind).addFiles(request.id()).setWithData(withData).build())
+                .getFiles(0);
+    }
+
+    private DockerResponse create(DockerRequest request) throws DockerApiException, InvalidFieldException {
+        JsonObjectReader fields = request.fields();
+        return DockerResponse.json(201, new TemplateObject().put("ID", request.call(ControlGrpc.getCreateFileMethod(),
+                CreateFileRequest.newBuilder()
+                        .setRequest(requests.id())
+                        .setKind(kind)
+                        .setName(fields.text("Name"))
+                        .addAllLabels(fields.labels("Labels"))
+                        .setData(data(fields))
+                        .setTemplateDriver(fields.object("Templating").text("Name"))
+                        .build())
+                .getId()));
+    }
+
+    /** Docker refuses other content, and people number their names for it. Here it is a new version, which the services get. */
+    private DockerResponse update(DockerRequest request) throws DockerApiException, InvalidFieldException {
+        JsonObjectReader fields = request.fields();
+        FileView present = find(request, false);
+        if (fields.has("Name") && !fields.text("Name").equals(present.getName())) {
+            throw new DockerApiException(400, "rpc error: code = InvalidArgument desc = only updates to Labels are allowed");
+        }
+        UpdateFileRequest.Builder update = UpdateFileRequest.newBuilder()
+                .setRequest(requests.id())
+                .setKind(kind)
+                .setFile(present.getId());
+        if (request.query().containsKey("version")) {
+            update.setVersion(request.version(kind == FileKind.FILE_KIND_SECRET ? "secret" : "config"));
+        }
+        if (fields.has("Data")) {
+            update.setData(data(fields));
+        }
+        if (fields.has("Labels")) {
+            DesiredLabels labels = new DesiredLabels(fields.labels("Labels"));
+            update.addAllAddLabels(labels.added(present.getLabelsList()))
+                    .addAllRemoveLabels(labels.removed(present.getLabelsList()));
+        }
+        if (fields.has("Data") || update.getAddLabelsCount() + update.getRemoveLabelsCount() > 0) {
+            request.call(ControlGrpc.getUpdateFileMethod(), update.build());
+        }
+        return DockerResponse.nothing(200);
+    }
+
+    private static ByteString data(JsonObjectReader fields) throws DockerApiException, InvalidFieldException {
+        try {
+            return ByteString.copyFrom(Base64.getDecoder().decode(fields.text("Data")));
+        } catch (IllegalArgumentException e) {
+            throw new DockerApiException(400, "invalid JSON: Data: expected base64");
+        }
+    }
+
+    private DockerResponse remove(DockerRequest request) throws DockerApiException {
+        request.call(ControlGrpc.getRemoveFileMethod(),
+                RemoveFileRequest.newBuilder().setRequest(requests.id()).setKind(kind).setFile(request.id()).build());
+        return DockerResponse.nothing(204);
+    }
+}

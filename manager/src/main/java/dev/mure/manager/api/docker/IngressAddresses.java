@@ -1,0 +1,87 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.docker.NetworkDocument;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.template.TemplateObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeView;
+import dev.mure.v1.ServiceView;
+import dev.mure.v1.Task;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Stands in for Swarm's ingress network, for services that publish a port and are in no network. Prometheus builds its
+ * targets from an address and the published port, and finds nothing without an address. A node's address is shown, since
+ * the port is open there. The network is not listed, so that proxies don't try the target port at that address.
+ *
+ * @param byNode in CIDR notation, of the nodes that serve published ports
+ */
+record IngressAddresses(SortedMap<String, String> byNode) {
+
+    private static final String NETWORK = "ingress";
+
+    /** Lists the nodes only if one of the services needs them. */
+    static IngressAddresses of(DockerRequest request, Collection<ServiceView> services) throws DockerApiException {
+        SortedMap<String, String> byNode = new TreeMap<>();
+        if (services.stream().anyMatch(IngressAddresses::onlyPublishes)) {
+            for (NodeView view : NodeEndpoints.all(request)) {
+                Node node = view.getNode();
+                if (TaskStates.passesOn(node)) {
+                    cidr(NodeEndpoints.address(node)).ifPresent(address -> byNode.put(node.getId(), address));
+                }
+            }
+        }
+        return new IngressAddresses(byNode);
+    }
+
+    private static boolean onlyPublishes(ServiceView service) {
+        return service.getSpec().getEndpoint().getPortsCount() > 0
+                && service.getSpec().getTask().getNetworksCount() == 0;
+    }
+
+    /** Empty for a host name: clients fail on the whole response if one address does not parse. */
+    private static Optional<String> cidr(String host) {
+        try {
+            InetAddress address = InetAddress.ofLiteral(host);
+            return Optional.of(address.getHostAddress() + (address instanceof Inet4Address ? "/32" : "/128"))
+                    .filter(text -> !text.contains("%"));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The address that stands for the virtual IP: that of the first node, so all managers show the same. */
+    Optional<String> virtualIp(ServiceView service) {
+        return onlyPublishes(service) ? byNode.values().stream().findFirst() : Optional.empty();
+    }
+
+    TemplateObject addTo(TemplateObject document, ServiceView service) {
+        virtualIp(service).ifPresent(address -> {
+            // A copy, since the original omits this field from its JSON.
+            TemplateObject endpoint = new TemplateObject();
+            document.object("Endpoint").shown().forEach(endpoint::put);
+            endpoint.put("VirtualIPs", List.of(new TemplateObject().put("NetworkID", NETWORK).put("Addr", address)));
+            document.put("Endpoint", endpoint);
+        });
+        return document;
+    }
+
+    TemplateObject addTo(TemplateObject document, Task task, ServiceView service) {
+        String address = byNode.get(task.getNodeId());
+        if (address == null || !onlyPublishes(service) || task.getAddressesCount() > 0 || TaskStates.ended(task)) {
+            return document;
+        }
+        TemplateObject network = new TemplateObject().put("ID", NETWORK).put("Spec", new TemplateObject()
+                .put("Name", NETWORK)
+                .put("Ingress", true)
+                .put("Scope", NetworkDocument.SCOPE));
+        return document.put("NetworksAttachments",
+                List.of(new TemplateObject().put("Network", network).put("Addresses", List.of(address))));
+    }
+}

@@ -1,0 +1,120 @@
+package dev.mure.manager.api.docker;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import com.google.re2j.Matcher;
+import com.google.re2j.Pattern;
+import com.google.re2j.PatternSyntaxException;
+import dev.mure.v1.Label;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The filters of a list request. For each key one of the values has to match; for labels, all of them. */
+record ListFilters(Map<String, List<String>> values) {
+
+    private static final Pattern REPETITION = Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
+    private static final int MAX_EXPANDED_LENGTH = 100_000;
+
+    /** Go's clients write {@code {"name":{"web":true}}}, others {@code {"name":["web"]}}. */
+    static ListFilters parse(String text, Set<String> known) throws DockerApiException {
+        Map<String, List<String>> values = new HashMap<>();
+        if (!text.isBlank()) {
+            for (Map.Entry<String, JsonElement> entry : DockerRequest.object(text, "filters").entrySet()) {
+                if (!known.contains(entry.getKey())) {
+                    throw new DockerApiException(400, "invalid filter '" + entry.getKey() + "'");
+                }
+                values.put(entry.getKey(), values(entry.getKey(), entry.getValue()));
+            }
+        }
+        return new ListFilters(values);
+    }
+
+    private static List<String> values(String key, JsonElement json) throws DockerApiException {
+        if (json instanceof JsonObject set) {
+            return List.copyOf(set.keySet());
+        }
+        if (json instanceof JsonArray list
+                && list.asList().stream().allMatch(value -> value instanceof JsonPrimitive text && text.isString())) {
+            return list.asList().stream().map(JsonElement::getAsString).toList();
+        }
+        throw new DockerApiException(400, "invalid filter '" + key + "': expected a list of texts");
+    }
+
+    List<String> of(String key) {
+        return values.getOrDefault(key, List.of());
+    }
+
+    /** Whether nothing is asked of that, or one of the values fits. */
+    boolean fit(String key, Predicate<String> value) {
+        return of(key).isEmpty() || of(key).stream().anyMatch(value);
+    }
+
+    /** As {@link #fit}, for a key that takes only certain words, in any case. Empty values are ignored. */
+    boolean fitWord(String key, String actual) {
+        return of(key).stream().allMatch(String::isEmpty) || of(key).stream().anyMatch(actual::equalsIgnoreCase);
+    }
+
+    void requireWords(String key, String... allowed) throws DockerApiException {
+        for (String value : of(key)) {
+            if (!value.isEmpty() && Stream.of(allowed).noneMatch(value::equalsIgnoreCase)) {
+                throw new DockerApiException(400, "Invalid " + key + " filter: '" + value + "'");
+            }
+        }
+    }
+
+    /** Compiles the values as Go's regular expressions, which match anywhere in a text. An invalid one matches only itself. */
+    Predicate<String> patterns(String key) throws DockerApiException {
+        if (of(key).stream().mapToDouble(ListFilters::expandedLength).sum() > MAX_EXPANDED_LENGTH) {
+            throw new DockerApiException(400, "invalid filter '" + key + "': too large: use fewer or smaller repetitions");
+        }
+        List<Pattern> patterns = of(key).stream().flatMap(ListFilters::compile).toList();
+        return text -> fit(key, text::equals) || patterns.stream().anyMatch(pattern -> pattern.matcher(text).find());
+    }
+
+    /** An upper bound. The library expands nested repetitions without a limit, which could exhaust the heap. */
+    private static double expandedLength(String expression) {
+        double length = expression.length();
+        for (Matcher count = REPETITION.matcher(expression); count.find();) {
+            length *= Double.parseDouble(count.group(1)) + 1;
+        }
+        return length;
+    }
+
+    private static Stream<Pattern> compile(String expression) {
+        try {
+            return Stream.of(Pattern.compile(expression));
+        } catch (PatternSyntaxException e) {
+            return Stream.empty();
+        }
+    }
+
+    /** Returns the label filters of a swarm object, for which {@code KEY=} means any value, as {@code KEY} does. */
+    List<String> labels(String key) {
+        return of(key).stream()
+                .map(wanted -> wanted.endsWith("=") && wanted.indexOf('=') == wanted.length() - 1
+                        ? wanted.substring(0, wanted.length() - 1)
+                        : wanted)
+                .toList();
+    }
+
+    boolean fitLabels(String key, List<Label> labels) {
+        return hasAll(labels, labels(key));
+    }
+
+    /** As the engine filters networks: {@code KEY=} means the empty value. */
+    boolean fitLabelsExactly(String key, List<Label> labels) {
+        return hasAll(labels, of(key));
+    }
+
+    private static boolean hasAll(List<Label> labels, List<String> filters) {
+        return filters.stream().allMatch(wanted -> labels.stream()
+                .flatMap(label -> Stream.of(label.getKey(), label.getKey() + '=' + label.getValue()))
+                .anyMatch(wanted::equals));
+    }
+}

@@ -1,0 +1,38 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.node.template.TemplateObject;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.Node;
+import dev.mure.v1.UnlockManagerRequest;
+import java.util.List;
+
+/** What a manager answers that is locked: that it is, unless somebody brings the key. */
+final class LockedSwarmEndpoints {
+
+    /** Clients show it as it is, and this command is theirs. */
+    private static final String LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
+            + " \"docker swarm unlock\" to unlock it.";
+
+    void addTo(DockerRouter routes) {
+        routes.add("GET", "info", _ -> DockerResponse.json(SystemEndpoints.machine(Node.getDefaultInstance()).put("Swarm",
+                new TemplateObject()
+                        .put("NodeID", "")
+                        .put("LocalNodeState", "locked")
+                        .put("ControlAvailable", false)
+                        .put("Error", LOCKED)
+                        .put("RemoteManagers", null))))
+                .add("POST", "swarm/unlock", LockedSwarmEndpoints::unlock);
+        for (String method : List.of("GET", "POST", "DELETE", "PUT", "HEAD")) {
+            routes.add(method, "**", _ -> {
+                throw new DockerApiException(503, LOCKED);
+            });
+        }
+    }
+
+    private static DockerResponse unlock(DockerRequest request) throws DockerApiException, InvalidFieldException {
+        request.call(ControlGrpc.getUnlockManagerMethod(),
+                UnlockManagerRequest.newBuilder().setUnlockKey(request.fields().text("UnlockKey")).build());
+        return DockerResponse.nothing(200);
+    }
+}

@@ -1,0 +1,156 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.docker.DockerText;
+import dev.mure.docker.JsonObjectReader;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.NodeDocument;
+import dev.mure.node.template.TemplateObject;
+import dev.mure.spec.NodeIp;
+import dev.mure.v1.CertificateRole;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.ListNodesRequest;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeView;
+import dev.mure.v1.RemoveNodeRequest;
+import dev.mure.v1.RootView;
+import dev.mure.v1.UpdateNodeRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** {@code docker node}. */
+final class NodeEndpoints {
+
+    private final RequestIdFactory requests;
+    /** Every client that waits for a service asks for the same. */
+    private final ResponseCache listed = new ResponseCache();
+
+    NodeEndpoints(RequestIdFactory requests) {
+        this.requests = requests;
+    }
+
+    void addTo(DockerRouter routes) {
+        routes.add("GET", "nodes", this::list)
+                .add("GET", "nodes/*", NodeEndpoints::inspect)
+                .add("POST", "nodes/*/update", this::update)
+                .add("DELETE", "nodes/*", this::remove);
+    }
+
+    static List<NodeView> all(DockerRequest request) throws DockerApiException {
+        return request.call(ControlGrpc.getListNodesMethod(), ListNodesRequest.getDefaultInstance()).getNodesList();
+    }
+
+    private DockerResponse list(DockerRequest request) throws DockerApiException {
+        ListFilters filters = request.filters("id", "name", "label", "node.label", "role", "membership");
+        filters.requireWords("role", "worker", "manager");
+        filters.requireWords("membership", "accepted", "pending");
+        List<NodeView> nodes = all(request);
+        return listed.of(List.of(filters, nodes), () -> list(nodes, filters));
+    }
+
+    private static DockerResponse list(List<NodeView> nodes, ListFilters filters) {
+        List<Object> documents = new ArrayList<>();
+        for (NodeView view : nodes) {
+            Node node = view.getNode();
+            if (filters.fit("id", node.getId()::startsWith) && filters.fit("name", node.getName()::startsWith)
+                    && filters.fitLabels("node.label", node.getLabelsList())
+                    && filters.fitLabels("label", node.getDescription().getEngineLabelsList())
+                    && filters.fitWord("role", role(node)) && filters.fitWord("membership", "accepted")) {
+                documents.add(document(view));
+            }
+        }
+        return DockerResponse.json(documents);
+    }
+
+    private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
+        TemplateObject document = document(find(request));
+        RootView root = SwarmEndpoints.root(request);
+        // Until another root is in place a node may have either.
+        if (!root.getReplacing()) {
+            document.object("Description").put("TLSInfo", TlsInfo.of(root));
+        }
+        return DockerResponse.json(document);
+    }
+
+    private static String role(Node node) {
+        return NodeDocument.isManager(node) ? "manager" : "worker";
+    }
+
+    /** Clients show what a machine calls itself, of which there may be several. */
+    private static TemplateObject document(NodeView view) {
+        NodeView.Builder named = view.toBuilder();
+        named.getNodeBuilder().getDescriptionBuilder().setHostname(view.getNode().getName());
+        TemplateObject document = NodeDocument.of(named.build());
+        // Portainer's page of a node fails without the list.
+        document.object("Description").object("Engine").put("Plugins", new ArrayList<>());
+        String address = address(view.getNode());
+        if (!address.isEmpty()) {
+            document.object("Status").put("Addr", address);
+        }
+        return document;
+    }
+
+    /** That of its machine; empty of one that nobody connects to. */
+    static String address(Node node) {
+        return NodeIp.of(node);
+    }
+
+    private static NodeView find(DockerRequest request) throws DockerApiException {
+        List<NodeView> all = all(request);
+        String word = request.id();
+        List<NodeView> meant = Stream.<Predicate<Node>>of(
+                node -> node.getId().equals(word),
+                node -> node.getName().equalsIgnoreCase(word),
+                node -> node.getId().startsWith(word))
+                .map(test -> all.stream().filter(view -> test.test(view.getNode())).toList())
+                .filter(found -> !found.isEmpty())
+                .findFirst()
+                .orElseThrow(() -> new DockerApiException(404, "node " + word + " not found"));
+        if (meant.size() > 1) {
+            throw new DockerApiException(400, "node " + word + " is ambiguous (" + meant.size() + " matches found)");
+        }
+        return meant.getFirst();
+    }
+
+    /** The request has all that a user may say of a node; the Control API takes what changes. */
+    private DockerResponse update(DockerRequest request) throws DockerApiException, InvalidFieldException {
+        long version = request.version("node");
+        JsonObjectReader wanted = request.fields();
+        Node node = find(request).getNode();
+        DesiredLabels labels = new DesiredLabels(wanted.labels("Labels"));
+        UpdateNodeRequest.Builder update = UpdateNodeRequest.newBuilder()
+                .setRequest(requests.id())
+                .setNode(node.getId())
+                .setSpecVersion(version)
+                .addAllAddLabels(labels.added(node.getLabelsList()))
+                .addAllRemoveLabels(labels.removed(node.getLabelsList()));
+        String availability = wanted.text("Availability");
+        if (!availability.isEmpty()) {
+            update.setAvailability(Stream.of(Node.Availability.ACTIVE, Node.Availability.PAUSE, Node.Availability.DRAIN)
+                    .filter(one -> DockerText.of(one).equals(availability))
+                    .findFirst()
+                    .orElseThrow(() -> new DockerApiException(400, "invalid availability \"" + availability
+                            + "\": expected active, pause or drain")));
+        }
+        String role = wanted.text("Role");
+        if (!role.isEmpty() && !role.equals(role(node))) {
+            update.setRole(switch (role) {
+                case "manager" -> CertificateRole.CERTIFICATE_ROLE_MANAGER;
+                case "worker" -> CertificateRole.CERTIFICATE_ROLE_WORKER;
+                default -> throw new DockerApiException(400, "invalid role \"" + role + "\": expected manager or worker");
+            });
+        }
+        request.call(ControlGrpc.getUpdateNodeMethod(), update.build());
+        return DockerResponse.nothing(200);
+    }
+
+    private DockerResponse remove(DockerRequest request) throws DockerApiException {
+        request.call(ControlGrpc.getRemoveNodeMethod(), RemoveNodeRequest.newBuilder()
+                .setRequest(requests.id())
+                .setNode(request.id())
+                .setForce(request.asksFor("force"))
+                .build());
+        return DockerResponse.nothing(200);
+    }
+}

@@ -1,0 +1,206 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.docker.EndpointDocument;
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.RandomName;
+import dev.mure.docker.RoundTrip;
+import dev.mure.docker.SpecJson;
+import dev.mure.docker.SpecReader;
+import dev.mure.docker.TaggedImage;
+import dev.mure.manager.api.common.DefaultNetwork;
+import dev.mure.node.template.TemplateObject;
+import dev.mure.spec.PortScopeLabels;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.GetServiceRequest;
+import dev.mure.v1.ListNetworksRequest;
+import dev.mure.v1.ListServicesRequest;
+import dev.mure.v1.NetworkView;
+import dev.mure.v1.NodeView;
+import dev.mure.v1.RemoveServiceRequest;
+import dev.mure.v1.RollbackServiceRequest;
+import dev.mure.v1.SentSpec;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceView;
+import dev.mure.v1.UpdateServiceRequest;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** {@code docker service}. */
+final class ServiceEndpoints {
+
+    private static final int PLATFORMS_LEVEL = 10;
+
+    private final RequestIdFactory requests;
+
+    ServiceEndpoints(RequestIdFactory requests) {
+        this.requests = requests;
+    }
+
+    void addTo(DockerRouter routes) {
+        routes.add("GET", "services", ServiceEndpoints::list)
+                .add("POST", "services/create", this::create)
+                .add("GET", "services/*", ServiceEndpoints::inspect)
+                .add("POST", "services/*/update", this::update)
+                .add("DELETE", "services/*", this::remove);
+    }
+
+    private static DockerResponse list(DockerRequest request) throws DockerApiException {
+        ListFilters filters = request.filters("id", "name", "label", "mode", "runtime");
+        List<ServiceView> services = request.call(ControlGrpc.getListServicesMethod(), ListServicesRequest.newBuilder()
+                .addAllIds(filters.of("id"))
+                .addAllNames(filters.of("name"))
+                .addAllLabels(filters.labels("label"))
+                .setForDocker(true)
+                .build()).getServicesList();
+        List<NetworkView> networks = networks(request, services);
+        IngressAddresses ingress = IngressAddresses.of(request, services);
+        List<Object> documents = new ArrayList<>();
+        for (ServiceView service : services) {
+            if (filters.fit("mode", mode(service)::equals) && filters.fit("runtime", "container"::equals)) {
+                TemplateObject document = ingress.addTo(ServiceJson.of(service, networks, false), service);
+                documents.add(request.asksFor("status") ? withStatus(document, service) : document);
+            }
+        }
+        return DockerResponse.json(documents);
+    }
+
+    private static String mode(ServiceView service) {
+        return service.getSpec().getModeCase().name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** For the addresses that services have in them. */
+    private static List<NetworkView> networks(DockerRequest request, Collection<ServiceView> services)
+            throws DockerApiException {
+        return services.stream().allMatch(service -> service.getSpec().getTask().getNetworksCount() == 0)
+                ? List.of()
+                : request.call(ControlGrpc.getListNetworksMethod(), ListNetworksRequest.getDefaultInstance())
+                        .getNetworksList();
+    }
+
+    private static TemplateObject withStatus(TemplateObject document, ServiceView service) {
+        return document.put("ServiceStatus", new TemplateObject()
+                .put("RunningTasks", service.getRunningTasks())
+                .put("DesiredTasks", service.getDesiredTasks())
+                .put("CompletedTasks", service.getCompletedTasks()));
+    }
+
+    private static ServiceView find(DockerRequest request) throws DockerApiException {
+        return request.call(ControlGrpc.getGetServiceMethod(),
+                GetServiceRequest.newBuilder().setService(request.id()).setForDocker(true).build()).getService();
+    }
+
+    private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
+        ServiceView service = find(request);
+        List<NetworkView> networks = networks(request, List.of(service));
+        IngressAddresses ingress = IngressAddresses.of(request, List.of(service));
+        boolean insertDefaults = request.asksFor("insertDefaults");
+        return request.lastShown().service.of(
+                List.of(service, EndpointDocument.virtualIps(service.getId(), networks), ingress.virtualIp(service),
+                        insertDefaults),
+                () -> DockerResponse.json(ingress.addTo(ServiceJson.of(service, networks, insertDefaults), service)));
+    }
+
+    /** How the request's body differs from the spec that is passed on for it. */
+    private static SentSpec sent(DockerRequest request, ServiceSpec spec, int slots)
+            throws DockerApiException, InvalidFieldException {
+        return SentSpec.newBuilder()
+                .addAllFields(SpecJson.of(spec, slots).differencesOf(SpecJson.sent(request.fields().json())))
+                .build();
+    }
+
+    private DockerResponse create(DockerRequest request) throws DockerApiException, InvalidFieldException {
+        SpecReader.Read read = SpecReader.service(request.fields().json());
+        ServiceSpec.Builder spec = knownToAllManagers(request, read.spec()).toBuilder();
+        if (spec.getName().isEmpty()) {
+            spec.setName(RandomName.make(requests.random()));
+        }
+        DefaultNetwork missing = missingNetwork(request, read.spec());
+        TaggedImage image = TaggedImage.of(spec.getTask().getContainer().getImage());
+        spec.getTaskBuilder().getContainerBuilder().setImage(image.name());
+        CreateServiceRequest.Builder creation = CreateServiceRequest.newBuilder()
+                .setRequest(requests.id())
+                .setSpec(missing.without(spec.build()))
+                .setImageChoice(image.choice())
+                .setImageDigest(image.digest())
+                .setRefreshImage(image.isBare());
+        creation.setSent(sent(request, creation.getSpec(), 0));
+        RegistryAuth.of(request, image.name()).ifPresent(creation::setRegistryLogin);
+        CreateServiceResponse created = request.call(ControlGrpc.getCreateServiceMethod(), creation.build());
+        return DockerResponse.json(201, new TemplateObject()
+                .put("ID", created.getId())
+                .put("Warnings", warnings(read, missing, created.getWarningsList())));
+    }
+
+    /** Docker's client adds the image's platforms by itself, and an older leader would refuse the spec for them. */
+    private static ServiceSpec knownToAllManagers(DockerRequest request, ServiceSpec spec) throws DockerApiException {
+        if (spec.getTask().getPlacement().getPlatformsCount() == 0 || NodeEndpoints.all(request).stream()
+                .map(NodeView::getNode)
+                .noneMatch(node -> node.hasManager() && node.getManager().getFeatureLevel() < PLATFORMS_LEVEL)) {
+            return spec;
+        }
+        ServiceSpec.Builder older = spec.toBuilder();
+        older.getTaskBuilder().getPlacementBuilder().clearPlatforms();
+        return older.build();
+    }
+
+    private static DefaultNetwork missingNetwork(DockerRequest request, ServiceSpec spec) throws DockerApiException {
+        DefaultNetwork network = DefaultNetwork.of(spec);
+        return network.name().isEmpty()
+                ? network
+                : network.ifMissingOn(NodeEndpoints.all(request).stream().map(NodeView::getNode).toList());
+    }
+
+    private static List<Object> warnings(SpecReader.Read read, DefaultNetwork missing, List<String> warnings) {
+        return Stream
+                .of(read.unknown().stream().map(field -> field + " has no effect here"), missing.warning().stream(),
+                        warnings.stream())
+                .flatMap(lines -> lines)
+                .map(Object.class::cast)
+                .toList();
+    }
+
+    private DockerResponse update(DockerRequest request) throws DockerApiException, InvalidFieldException {
+        long version = request.version("service");
+        if (request.query().getOrDefault("rollback", "").equals("previous")) {
+            request.call(ControlGrpc.getRollbackServiceMethod(), RollbackServiceRequest.newBuilder()
+                    .setRequest(requests.id())
+                    .setService(request.id())
+                    .setSpecVersion(version)
+                    .build());
+            return DockerResponse.json(new TemplateObject().put("Warnings", null));
+        }
+        SpecReader.Read read = SpecReader.service(request.fields().json());
+        ServiceView service = find(request);
+        ServiceSpec stored = PortScopeLabels.without(service.getSpec());
+        DefaultNetwork missing = missingNetwork(request, read.spec());
+        ServiceSpec spec = RoundTrip.returned(stored, RoundTrip.shown(stored, service.getDesiredTasks()),
+                missing.without(read.spec()));
+        TaggedImage image = TaggedImage.inPlaceOf(stored.getTask().getContainer().getImage(),
+                spec.getTask().getContainer().getImage());
+        ServiceSpec.Builder named = knownToAllManagers(request, spec).toBuilder();
+        named.getTaskBuilder().getContainerBuilder().setImage(image.name());
+        UpdateServiceRequest.Builder update = UpdateServiceRequest.newBuilder()
+                .setRequest(requests.id())
+                .setService(service.getId())
+                .setSpecVersion(version)
+                .setSpec(named)
+                .setImageChoice(image.choice())
+                .setImageDigest(image.digest())
+                .setRefreshImage(image.isBare());
+        update.setSent(sent(request, update.getSpec(), service.getDesiredTasks()));
+        RegistryAuth.of(request, image.name()).ifPresent(update::setRegistryLogin);
+        return DockerResponse.json(new TemplateObject().put("Warnings", warnings(read, missing,
+                request.call(ControlGrpc.getUpdateServiceMethod(), update.build()).getWarningsList())));
+    }
+
+    private DockerResponse remove(DockerRequest request) throws DockerApiException {
+        request.call(ControlGrpc.getRemoveServiceMethod(),
+                RemoveServiceRequest.newBuilder().setRequest(requests.id()).setService(request.id()).build());
+        return DockerResponse.nothing(200);
+    }
+}

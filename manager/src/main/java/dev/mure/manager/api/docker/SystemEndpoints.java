@@ -1,0 +1,129 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.docker.InvalidFieldException;
+import dev.mure.features.MureVersion;
+import dev.mure.node.docker.ApiVersions;
+import dev.mure.node.template.TemplateObject;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.LookUpImageRequest;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.NodeView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What clients want to know before they ask for anything else, and what belongs to the engine of a node: a manager has no containers, so what
+ * is looked for among them is not there, and nothing is done to them.
+ */
+final class SystemEndpoints {
+
+    private static final String OS = "linux";
+    /** Clients warn of each that an engine's machine lacks; the swarm has no machine. */
+    private static final List<String> KERNEL =
+            List.of("MemoryLimit", "SwapLimit", "OomKillDisable", "CpuCfsPeriod", "CpuCfsQuota",
+                    "CPUShares", "CPUSet", "PidsLimit", "IPv4Forwarding", "BridgeNfIptables", "BridgeNfIp6tables");
+
+    /** What clients ask before they ask for anything. */
+    static void greet(DockerRouter routes) {
+        for (String method : List.of("GET", "HEAD")) {
+            routes.add(method, "_ping", _ -> new DockerResponse.Whole(200, "text/plain; charset=utf-8", "OK"));
+        }
+        routes.add("GET", "version", _ -> DockerResponse.json(version()));
+    }
+
+    void addTo(DockerRouter routes) {
+        routes.add("GET", "info", SystemEndpoints::info)
+                .add("GET", "distribution/**", SystemEndpoints::distribution);
+        routes.add("GET", "volumes/*", SystemEndpoints::missing);
+        for (String method : List.of("GET", "POST", "DELETE", "PUT", "HEAD")) {
+            for (String subject : List.of("containers", "images", "volumes", "plugins", "exec", "build", "commit",
+                    "system", "auth", "session", "grpc")) {
+                routes.add(method, subject + "/**", SystemEndpoints::ofANode);
+            }
+        }
+    }
+
+    /** Clients write the digest into the spec with which they go on. If there is an error they warn of it and go on with the tag. */
+    private static DockerResponse distribution(DockerRequest request) throws DockerApiException, InvalidFieldException {
+        List<String> path = request.path();
+        if (path.size() < 3 || !path.getLast().equals("json")) {
+            throw new DockerApiException(404, "page not found");
+        }
+        String image = String.join("/", path.subList(1, path.size() - 1));
+        LookUpImageRequest.Builder wanted = LookUpImageRequest.newBuilder().setImage(image);
+        RegistryAuth.of(request, image).ifPresent(wanted::setRegistryLogin);
+        String digest = request.call(ControlGrpc.getLookUpImageMethod(), wanted.build()).getDigest();
+        return DockerResponse.json(digest.isEmpty()
+                ? Map.of()
+                : new TemplateObject().put("Descriptor", new TemplateObject().put("digest", digest)).put("Platforms", List.of()));
+    }
+
+    /** {@code docker inspect NAME} looks everywhere, and goes on only where nothing is found. */
+    private static DockerResponse missing(DockerRequest request) throws DockerApiException {
+        throw new DockerApiException(404, "no such " + request.path().getFirst().replaceFirst("s$", "") + ": " + request.id());
+    }
+
+    private static DockerResponse ofANode(DockerRequest request) throws DockerApiException {
+        if (request.method().equals("GET") && request.path().size() > 2 && request.path().getLast().equals("json")) {
+            return missing(request);
+        }
+        throw new DockerApiException(501, "a manager of Mure answers for the swarm only: for " + request.path().getFirst()
+                + " ask the engine of a node, with DOCKER_HOST=unix:///var/run/docker.sock");
+    }
+
+    private static TemplateObject version() {
+        return new TemplateObject()
+                .put("Platform", new TemplateObject().put("Name", "Mure"))
+                .put("Version", MureVersion.OWN)
+                .put("ApiVersion", ApiVersions.NEWEST)
+                .put("MinAPIVersion", "1." + ApiVersions.OLDEST_MINOR)
+                .put("Os", OS)
+                .put("Arch", architecture(System.getProperty("os.arch")));
+    }
+
+    /** Go's word for it. */
+    private static String architecture(String name) {
+        return name.equals("aarch64") ? "arm64" : name;
+    }
+
+    private static DockerResponse info(DockerRequest request) throws DockerApiException {
+        List<NodeView> nodes = NodeEndpoints.all(request);
+        Node self = nodes.stream().filter(NodeView::getSelf).map(NodeView::getNode).findFirst()
+                .orElseGet(Node::getDefaultInstance);
+        List<Object> managers = new ArrayList<>();
+        for (NodeView view : nodes) {
+            if (view.getNode().hasManager()) {
+                managers.add(new TemplateObject().put("NodeID", view.getNode().getId())
+                        .put("Addr", view.getNode().getManager().getGrpcAddress()));
+            }
+        }
+        return DockerResponse.json(machine(self)
+                .put("Swarm", new TemplateObject()
+                        .put("NodeID", self.getId())
+                        .put("NodeAddr", NodeEndpoints.address(self))
+                        .put("LocalNodeState", "active")
+                        .put("ControlAvailable", true)
+                        .put("Error", "")
+                        .put("RemoteManagers", managers)
+                        .put("Nodes", nodes.size())
+                        .put("Managers", managers.size())
+                        .put("Cluster", SwarmEndpoints.document(request))));
+    }
+
+    static TemplateObject machine(Node self) {
+        NodeDescription machine = self.getDescription();
+        TemplateObject document = new TemplateObject();
+        KERNEL.forEach(ability -> document.put(ability, true));
+        return document
+                .put("ID", self.getId())
+                .put("Name", self.getName())
+                .put("ServerVersion", MureVersion.OWN)
+                .put("OperatingSystem", "Mure")
+                .put("OSType", OS)
+                .put("Architecture", machine.getArchitecture())
+                .put("NCPU", machine.getNanoCpus() / 1_000_000_000)
+                .put("MemTotal", machine.getMemoryBytes());
+    }
+}

@@ -1,0 +1,256 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.docker.DockerText;
+import dev.mure.docker.RoundTrip;
+import dev.mure.docker.SpecDocument;
+import dev.mure.node.RandomId;
+import dev.mure.node.template.TemplateObject;
+import dev.mure.v1.Consistency;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.Label;
+import dev.mure.v1.ListNetworksRequest;
+import dev.mure.v1.ListServicesRequest;
+import dev.mure.v1.ListTasksRequest;
+import dev.mure.v1.NetworkAddress;
+import dev.mure.v1.NetworkView;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceView;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
+import dev.mure.v1.TaskView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** What {@code docker service ps}, {@code node ps} and clients that wait for a service ask for. */
+final class TaskEndpoints {
+
+    void addTo(DockerRouter routes) {
+        routes.add("GET", "tasks", TaskEndpoints::list).add("GET", "tasks/*", TaskEndpoints::inspect);
+    }
+
+    private static DockerResponse list(DockerRequest request) throws DockerApiException {
+        ListFilters filters =
+                request.filters("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date");
+        for (String state : filters.of("desired-state")) {
+            if (states(state).isEmpty()) {
+                throw new DockerApiException(400, "Invalid desired-state filter: '" + state + "'");
+            }
+        }
+        List<String> services = filters.of("service");
+        boolean waits = !filters.of("_up-to-date").isEmpty() && services.size() == 1;
+        if (waits) {
+            return LongPoll.of(request, services.getFirst(), consistency -> list(request, filters, consistency));
+        }
+        DockerResponse answer = list(request, filters, Consistency.CONSISTENCY_LINEARIZABLE);
+        // So 'docker stack rm --detach=false' asks for what is left, without any pause.
+        if (filters.values().keySet().equals(Set.of("label")) && request.lastShown().isStill(answer)) {
+            DockerRequest.pause();
+        }
+        return answer;
+    }
+
+    private static DockerResponse list(DockerRequest request, ListFilters filters, Consistency consistency)
+            throws DockerApiException {
+        ListTasksRequest.Builder wanted = ListTasksRequest.newBuilder()
+                .setConsistency(consistency)
+                .addAllIds(filters.of("id"))
+                .addAllNames(filters.of("name"))
+                .addAllNodes(filters.of("node"))
+                .setWithSpec(true);
+        filters.of("desired-state").forEach(state -> wanted.addAllDesiredStates(states(state)));
+        List<TaskView> tasks = tasks(request, wanted, filters.of("service"));
+        KnownServices services = KnownServices.of(request, tasks, consistency);
+        return DockerResponse.json(documents(request, services, tasks.stream()
+                .filter(task -> filters.fit("service", word -> isOf(task, word))
+                        && filters.fit("runtime", "container"::equals)
+                        && filters.fitLabels("label", services.labels(task))
+                        && filters.fit("_up-to-date", wish -> wish.equals("true") == task.getUpToDate()))
+                .toList()));
+    }
+
+    /** Of services that are named by their ids no others are looked at. One that was removed still has tasks, but is known by them alone. */
+    private static List<TaskView> tasks(DockerRequest request, ListTasksRequest.Builder wanted, List<String> services)
+            throws DockerApiException {
+        if (!services.isEmpty() && services.stream().allMatch(RandomId::isId)) {
+            try {
+                return request.call(ControlGrpc.getListTasksMethod(), wanted.clone().addAllServices(services).build())
+                        .getTasksList();
+            } catch (DockerApiException e) {
+                if (e.status() != 404) {
+                    throw e;
+                }
+            }
+        }
+        return request.call(ControlGrpc.getListTasksMethod(), wanted.build()).getTasksList();
+    }
+
+    private static boolean isOf(TaskView task, String service) {
+        String id = task.getTask().getServiceId();
+        return service.equals(task.getServiceName()) || (!service.isEmpty() && id.startsWith(service));
+    }
+
+    private static List<TaskState> states(String word) {
+        return List.of(TaskState.values())
+                .stream()
+                .filter(state -> state != TaskState.UNRECOGNIZED && DockerText.of(state).equalsIgnoreCase(word))
+                .toList();
+    }
+
+    static TaskView find(DockerRequest request) throws DockerApiException {
+        List<TaskView> found = request.call(ControlGrpc.getListTasksMethod(),
+                ListTasksRequest.newBuilder().addIds(request.id()).setWithSpec(true).build()).getTasksList();
+        if (found.size() != 1) {
+            throw found.isEmpty()
+                    ? new DockerApiException(404, "task " + request.id() + " not found")
+                    : new DockerApiException(400,
+                            "task " + request.id() + " is ambiguous (" + found.size() + " matches found)");
+        }
+        return found.getFirst();
+    }
+
+    private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
+        List<TaskView> found = List.of(find(request));
+        return DockerResponse
+                .json(documents(request, KnownServices.of(request, found, Consistency.CONSISTENCY_LINEARIZABLE), found)
+                        .getFirst());
+    }
+
+    private static List<Object> documents(DockerRequest request, KnownServices services, List<TaskView> tasks)
+            throws DockerApiException {
+        List<NetworkView> networks = tasks.stream().allMatch(task -> task.getTask().getAddressesCount() == 0)
+                ? List.of()
+                : request.call(ControlGrpc.getListNetworksMethod(), ListNetworksRequest.getDefaultInstance())
+                        .getNetworksList();
+        IngressAddresses ingress =
+                IngressAddresses.of(request, tasks.stream().flatMap(task -> services.find(task).stream()).toList());
+        List<Object> documents = new ArrayList<>();
+        for (TaskView task : tasks) {
+            TemplateObject document = document(task, services.isJob(task), networks);
+            documents.add(services.find(task).map(service -> ingress.addTo(document, task.getTask(), service))
+                    .orElse(document));
+        }
+        return documents;
+    }
+
+    /** The services of some tasks, as far as they are there, by id. */
+    private record KnownServices(Map<String, ServiceView> byId) {
+
+        static KnownServices of(DockerRequest request, List<TaskView> tasks, Consistency consistency)
+                throws DockerApiException {
+            Set<String> ids = tasks.stream().map(task -> task.getTask().getServiceId()).collect(Collectors.toSet());
+            return new KnownServices(request
+                    .call(ControlGrpc.getListServicesMethod(),
+                            // Each name costs a look at every service.
+                            ListServicesRequest.newBuilder()
+                                    .setConsistency(consistency)
+                                    .addAllIds(ids.size() == 1 ? ids : Set.of())
+                                    .build())
+                    .getServicesList()
+                    .stream()
+                    .collect(Collectors.toMap(ServiceView::getId, Function.identity())));
+        }
+
+        /** Its container's labels tell of which stack a task is whose service has been removed. */
+        List<Label> labels(TaskView task) {
+            return find(task).map(service -> service.getSpec().getLabelsList())
+                    .orElseGet(() -> task.getSpec().getContainer().getLabelsList());
+        }
+
+        boolean isJob(TaskView task) {
+            return find(task).map(ServiceView::getSpec)
+                    .filter(spec -> spec.hasReplicatedJob() || spec.hasGlobalJob())
+                    .isPresent();
+        }
+
+        private Optional<ServiceView> find(TaskView task) {
+            return Optional.ofNullable(byId.get(task.getTask().getServiceId()));
+        }
+    }
+
+    private static TemplateObject document(TaskView view, boolean job, List<NetworkView> networks) {
+        Task task = view.getTask();
+        ServiceSpec shown = RoundTrip.shown(ServiceSpec.newBuilder().setTask(view.getSpec()).build(), 0);
+        TemplateObject document = new TemplateObject()
+                .put("ID", task.getId())
+                .put("Version", new TemplateObject().put("Index", task.getMeta().getVersion()))
+                .put("CreatedAt", DockerText.of(task.getMeta().getCreatedAt()))
+                .put("UpdatedAt", DockerText.of(task.getMeta().getUpdatedAt()))
+                .put("Labels", Map.of())
+                .put("Spec", SpecDocument.of(shown.getTask()))
+                .put("ServiceID", task.getServiceId());
+        // Clients count the runs of a job from 0 and name the tasks of global services by their nodes.
+        int slot = job ? task.getSlot() - 1 : task.getSlot();
+        if (!view.getGlobal() && slot > 0) {
+            document.put("Slot", slot);
+        }
+        // One of a global service belongs to its node before it is given to it.
+        String nodeId = task.getNodeId().isEmpty() ? task.getOnlyNodeId() : task.getNodeId();
+        if (!nodeId.isEmpty()) {
+            document.put("NodeID", nodeId);
+        }
+        document.put("Status", status(view)).put("DesiredState", desired(task, job));
+        if (job) {
+            long run = view.getJobRun() == 0 ? task.getRevision() : view.getJobRun();
+            document.put("JobIteration", new TemplateObject().put("Index", run));
+        }
+        if (task.getAddressesCount() > 0) {
+            document.put("NetworksAttachments", task.getAddressesList()
+                    .stream()
+                    .flatMap(address -> attachment(address, networks).stream())
+                    .map(Object.class::cast)
+                    .toList());
+        }
+        return document.put("Volumes", null);
+    }
+
+    /** A job's task is to come to its end by itself. */
+    private static String desired(Task task, boolean job) {
+        TaskState wanted = task.getDesired().getState();
+        boolean ends = wanted == TaskState.TASK_STATE_RUNNING
+                || task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE;
+        return DockerText.of(job && ends ? TaskState.TASK_STATE_COMPLETE : wanted);
+    }
+
+    private static TemplateObject status(TaskView view) {
+        TaskStatus status = view.getTask().getStatus();
+        TemplateObject document = new TemplateObject()
+                .put("Timestamp", DockerText.of(status.getAt()))
+                .put("State", DockerText.of(status.getState()))
+                .put("Message", status.getMessage());
+        String error = status.getError().isEmpty() ? view.getTrouble() : status.getError();
+        if (!error.isEmpty()) {
+            document.put("Err", error);
+        }
+        if (status.hasContainer()) {
+            document.put("ContainerStatus", new TemplateObject()
+                    .put("ContainerID", status.getContainer().getId())
+                    .put("PID", status.getContainer().getPid())
+                    .put("ExitCode", status.getContainer().getExitCode()));
+        }
+        List<Object> ports = new ArrayList<>();
+        for (PortConfig port : status.getContainer().getPortsList()) {
+            ports.add(SpecDocument.of(port));
+        }
+        return document.put("PortStatus", ports.isEmpty() ? new TemplateObject() : new TemplateObject().put("Ports", ports));
+    }
+
+    private static Optional<TemplateObject> attachment(NetworkAddress address, List<NetworkView> networks) {
+        return networks.stream()
+                .map(NetworkView::getNetwork)
+                .filter(network -> network.getId().equals(address.getNetworkId()))
+                .findFirst()
+                .map(network -> {
+                    String subnet = network.getNetwork().getSubnet();
+                    return new TemplateObject()
+                            .put("Network", NetworkEndpoints.attached(network))
+                            .put("Addresses", List.of(address.getAddress() + subnet.substring(subnet.indexOf('/'))));
+                });
+    }
+}

@@ -1,0 +1,33 @@
+package dev.mure.manager.api.docker;
+
+import dev.mure.node.template.TemplateObject;
+import dev.mure.trust.Certificates;
+import dev.mure.v1.RootView;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+
+/** The root certificate as swarm and nodes show it. */
+final class TlsInfo {
+
+    private static final int LINE = 64;
+
+    private TlsInfo() {}
+
+    static TemplateObject of(RootView root) {
+        byte[] der = root.getCertificate().toByteArray();
+        X509Certificate certificate;
+        try {
+            certificate = Certificates.parse(der);
+        } catch (CertificateException e) {
+            throw new IllegalStateException("the cluster's root is no certificate", e);
+        }
+        Base64.Encoder base64 = Base64.getEncoder();
+        return new TemplateObject()
+                .put("TrustRoot", "-----BEGIN CERTIFICATE-----\n"
+                        + Base64.getMimeEncoder(LINE, new byte[]{'\n'}).encodeToString(der)
+                        + "\n-----END CERTIFICATE-----\n")
+                .put("CertIssuerSubject", base64.encodeToString(certificate.getSubjectX500Principal().getEncoded()))
+                .put("CertIssuerPublicKey", base64.encodeToString(certificate.getPublicKey().getEncoded()));
+    }
+}

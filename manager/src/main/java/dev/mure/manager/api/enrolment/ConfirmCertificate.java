@@ -1,0 +1,48 @@
+package dev.mure.manager.api.enrolment;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.planning.RootRotationRule;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ConfirmCertificateResponse;
+import dev.mure.v1.EnrolNode;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Notes which root is behind the certificate that a node uses. A node that the state does not know, because the end of its history is lost,
+ * is left alone: its next certificate makes it known.
+ *
+ * @param rootDigest SHA-256
+ */
+record ConfirmCertificate(String nodeId, ByteString rootDigest) implements Decision<ConfirmCertificateResponse> {
+
+    private static final int DIGEST_BYTES = 32;
+
+    @Override
+    public DecisionResult<ConfirmCertificateResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        RequestChecks.require(rootDigest.size() == DIGEST_BYTES,
+                "root digest: must have " + DIGEST_BYTES + " bytes");
+        return new DecisionResult<>(
+                pending.node(nodeId)
+                        .filter(Node::hasEnrolment)
+                        .filter(node -> !RootRotationRule.usesCertificateOf(node, rootDigest))
+                        .map(node -> List.of(noted(node)))
+                        .orElse(List.of()),
+                Optional.empty(), ConfirmCertificateResponse.getDefaultInstance());
+    }
+
+    private Mutation noted(Node node) {
+        return Mutation.newBuilder()
+                .setEnrolNode(EnrolNode.newBuilder()
+                        .setNodeId(nodeId)
+                        .setName(node.getName())
+                        .setEnrolment(node.getEnrolment().toBuilder().setRootDigest(rootDigest)))
+                .build();
+    }
+}

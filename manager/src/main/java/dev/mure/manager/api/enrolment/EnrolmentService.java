@@ -1,0 +1,175 @@
+package dev.mure.manager.api.enrolment;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.UnaryHandler;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.trust.CertificateRequest;
+import dev.mure.trust.Certificates;
+import dev.mure.trust.CertificateEnroller;
+import dev.mure.trust.NodeIdentity;
+import dev.mure.trust.RootCertificate;
+import dev.mure.v1.ConfirmCertificateRequest;
+import dev.mure.v1.ConfirmCertificateResponse;
+import dev.mure.v1.EnrolmentGrpc;
+import dev.mure.v1.GetStandingRequest;
+import dev.mure.v1.GetStandingResponse;
+import dev.mure.v1.IssueCertificateRequest;
+import dev.mure.v1.IssueCertificateResponse;
+import dev.mure.v1.LeaveClusterRequest;
+import dev.mure.v1.LeaveClusterResponse;
+import dev.mure.v1.Node;
+import dev.mure.v1.RenewCertificateRequest;
+import dev.mure.v1.RenewCertificateResponse;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/** Signs certificates. Behind {@link LeaderForwarding} its methods reach this class only where this manager leads. */
+public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
+
+    private static final Duration OWN_CONFIRMATION = Duration.ofSeconds(5);
+
+    private final Decisions decisions;
+    private final RandomGenerator random;
+    private final InstantSource wallTime;
+
+    /**
+     * The service of one manager.
+     *
+     * @param random for serial numbers
+     * @param wallTime what certificates are dated by
+     */
+    public EnrolmentService(Decisions decisions, RandomGenerator random, InstantSource wallTime) {
+        this.decisions = decisions;
+        this.random = random;
+        this.wallTime = wallTime;
+    }
+
+    @Override
+    public void issueCertificate(IssueCertificateRequest request, StreamObserver<IssueCertificateResponse> out) {
+        UnaryHandler.answer(out, () -> {
+            CertificateRequest wanted = parse(request.getCertificateRequest());
+            Instant now = CertificateTime.now(wallTime);
+            EnrolmentResult enrolled = decisions.commit(request.getToken().isEmpty()
+                    ? new RejoinNode(request.getNodeId(), wanted)
+                    : new EnrolWithToken(request, wanted, Caller.current()), LeaderForwarding.timeLeft());
+            return enrolled.answer()
+                    .toBuilder()
+                    .setCertificate(certificate(wanted, enrolled, now))
+                    .setRootCertificate(enrolled.authority().signingRoot())
+                    .setOutgoingRootCertificate(enrolled.authority().outgoingRoot())
+                    .setCrossCertificate(enrolled.authority().crossCertificate())
+                    .build();
+        });
+    }
+
+    @Override
+    public void renewCertificate(RenewCertificateRequest request, StreamObserver<RenewCertificateResponse> out) {
+        UnaryHandler.answer(out, () -> renewed(request.getCertificateRequest(), Caller.current()));
+    }
+
+    @Override
+    public void confirmCertificate(ConfirmCertificateRequest request,
+            StreamObserver<ConfirmCertificateResponse> out) {
+        ConfirmCertificate confirmation = new ConfirmCertificate(Caller.current().nodeId(), request.getRootDigest());
+        UnaryHandler.answer(out, () -> decisions.commit(confirmation, LeaderForwarding.timeLeft()));
+    }
+
+    /**
+     * Notes which root is behind the certificate of this manager itself, where it leads.
+     *
+     * @throws IOException with one line that says why it is not noted
+     */
+    public void confirmOwn(RootCertificate root, NodeIdentity self) throws IOException, InterruptedException {
+        try {
+            ConfirmCertificateResponse _ = decisions.commit(
+                    new ConfirmCertificate(self.nodeId(), ByteString.copyFrom(root.digest())), OWN_CONFIRMATION);
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
+            throw new IOException(Statuses.line(e), e);
+        }
+    }
+
+    @Override
+    public void getStanding(GetStandingRequest request, StreamObserver<GetStandingResponse> out) {
+        String nodeId = Caller.current().nodeId();
+        // Decided on, so that a manager that leads no longer does not answer.
+        UnaryHandler.answer(out, () -> decisions.commit((pending, now) -> DecisionResult.unchanged(
+                GetStandingResponse.newBuilder()
+                        .setStanding(DesiredMembership.of(pending, nodeId).orElseThrow(() -> new RejectedException(
+                                RejectedException.Kind.NOT_FOUND, "node " + nodeId + " is not in the cluster")))
+                        .addAllManagerAddresses(DesiredMembership.managers(pending))
+                        .setManagerAwaited(
+                                !pending.isWorker(nodeId) && pending.node(nodeId).filter(Node::hasManager).isEmpty())
+                        .build()),
+                LeaderForwarding.timeLeft()));
+    }
+
+    @Override
+    public void leaveCluster(LeaveClusterRequest request, StreamObserver<LeaveClusterResponse> out) {
+        String nodeId = Caller.current().nodeId();
+        UnaryHandler.answer(out, () -> decisions.commit((pending, now) -> {
+            Optional<Node> manager = pending.node(nodeId).filter(node -> node.hasManager() && !node.getLeaving());
+            if (manager.isPresent()) {
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + manager.get().getName()
+                        + " is a manager as well: have its manager leave, and the agent leaves with it");
+            }
+            return new LeaveCluster(nodeId, request.getEnded()).decide(pending, now);
+        }, LeaderForwarding.timeLeft()));
+    }
+
+    private RenewCertificateResponse renewed(ByteString request, Caller caller)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        CertificateRequest wanted = parse(request);
+        Instant now = CertificateTime.now(wallTime);
+        EnrolmentResult enrolled = decisions.commit(new RenewEnrolment(wanted, caller), LeaderForwarding.timeLeft());
+        return RenewCertificateResponse.newBuilder()
+                .setCertificate(certificate(wanted, enrolled, now))
+                .setRootCertificate(enrolled.authority().signingRoot())
+                .setOutgoingRootCertificate(enrolled.authority().outgoingRoot())
+                .setCrossCertificate(enrolled.authority().crossCertificate())
+                .build();
+    }
+
+    /**
+     * Signs the next certificate of this manager itself, where it leads. That takes no connection, so it works even when the present
+     * certificate has expired.
+     *
+     * @throws IOException with one line that says why there is none
+     */
+    public CertificateEnroller.Signed renewOwn(byte[] request, NodeIdentity self) throws IOException, InterruptedException {
+        try {
+            RenewCertificateResponse answer = renewed(ByteString.copyFrom(request), Caller.of(self));
+            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
+                    answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
+                    answer.getCrossCertificate().toByteArray());
+        } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
+            throw new IOException(Statuses.line(e), e);
+        }
+    }
+
+    private static CertificateRequest parse(ByteString der) throws RejectedException {
+        try {
+            return CertificateRequest.parse(der.toByteArray());
+        } catch (IllegalArgumentException e) {
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
+        }
+    }
+
+    private ByteString certificate(CertificateRequest wanted, EnrolmentResult enrolled, Instant now) throws RejectedException {
+        return ByteString.copyFrom(Certificates.encoded(enrolled.authority()
+                .authority()
+                .issue(wanted.publicKey(), enrolled.identity(), wanted.names(), enrolled.authority().lifetime(), random,
+                        now)));
+    }
+}

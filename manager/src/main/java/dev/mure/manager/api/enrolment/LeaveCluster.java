@@ -1,0 +1,60 @@
+package dev.mure.manager.api.enrolment;
+
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.LeaveClusterResponse;
+import dev.mure.v1.LoseSession;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.SetNodeState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A node's agent leaves. At first that is only noted: the planners replace its tasks, which are told to stop. When it has ended, with
+ * all of its tasks, the node is down at once: nothing runs there, so nobody has to wait for the grace.
+ *
+ * @param ended the agent serves no longer
+ */
+public record LeaveCluster(String nodeId, boolean ended) implements Decision<LeaveClusterResponse> {
+
+    @Override
+    public DecisionResult<LeaveClusterResponse> decide(ClusterState pending, long nowMillis) {
+        Optional<Node> known = pending.node(nodeId);
+        if (known.isEmpty()) {
+            return DecisionResult.unchanged(LeaveClusterResponse.getDefaultInstance());
+        }
+        Node node = known.get();
+        int tasks = (int) pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.ended(task)).count();
+        List<Mutation> mutations = new ArrayList<>();
+        if (!node.getLeaving()) {
+            mutations.add(Mutation.newBuilder().setLeaveNode(nodeId).build());
+        } else if (ended && tasks == 0 && !node.hasManager()) {
+            end(node, mutations);
+        }
+        return new DecisionResult<>(mutations, Optional.empty(),
+                LeaveClusterResponse.newBuilder().setTasks(tasks).setManaged(node.hasManager()).build());
+    }
+
+    private static void end(Node node, List<Mutation> mutations) {
+        if (node.hasSession() && node.getSession().getLostClockMillis() == 0) {
+            mutations.add(Mutation.newBuilder()
+                    .setLoseSession(LoseSession.newBuilder()
+                            .setNodeId(node.getId())
+                            .setSessionId(node.getSession().getId()))
+                    .build());
+        }
+        if (node.getState() != NodeState.NODE_STATE_DOWN) {
+            mutations.add(Mutation.newBuilder()
+                    .setSetNodeState(SetNodeState.newBuilder()
+                            .setNodeId(node.getId())
+                            .setState(NodeState.NODE_STATE_DOWN)
+                            .setMessage("left the swarm"))
+                    .build());
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.mure.manager.api.enrolment;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.planning.RootRotationRule;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.trust.CertificateRequest;
+import dev.mure.trust.NodeIdentity;
+import dev.mure.v1.IssueCertificateResponse;
+import dev.mure.v1.Node;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Lets a node come back that shows no certificate, since the time of the one that it has is over or has not come. It is who it says if its
+ * request is for the key that the state has of it at this moment, with which the request is signed. Changes nothing: it gets a certificate for that
+ * key.
+ */
+record RejoinNode(String nodeId, CertificateRequest certificateRequest) implements Decision<EnrolmentResult> {
+
+    @Override
+    public DecisionResult<EnrolmentResult> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        ClusterAuthority authority = ClusterAuthority.of(pending);
+        if (pending.nodeRemoved(nodeId)) {
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.removedLine(nodeId));
+        }
+        Node node = pending.node(nodeId)
+                .filter(known -> known.getEnrolment().getKeyDigest()
+                        .equals(ByteString.copyFrom(certificateRequest.keyDigest())))
+                .filter(known -> isOfPresentRoot(known, authority))
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.INVALID,
+                        "a valid join token is necessary to join this cluster,"
+                                + " which does not know node " + nodeId
+                                + " by its key: get one with 'mure swarm join-token"
+                                + " worker|manager' on a manager, and start the node with --join HOST:PORT --token TOKEN"));
+        return new DecisionResult<>(List.of(), Optional.empty(),
+                new EnrolmentResult(
+                        new NodeIdentity(nodeId, ClusterAuthority.role(node.getEnrolment().getRole()),
+                                authority.clusterId()),
+                        authority,
+                        IssueCertificateResponse.newBuilder()
+                                .setClusterId(authority.clusterId())
+                                .setClusterEpoch(authority.cluster().getEpoch())
+                                .setIndex(NextState.index(pending, List.of()))
+                                .build()));
+    }
+
+    /** A node that was away while the root was replaced is trusted by nobody until it brings a new token. */
+    private static boolean isOfPresentRoot(Node node, ClusterAuthority authority) {
+        return authority.trustedRoots().stream().anyMatch(root -> RootRotationRule.usesCertificateOf(node, root));
+    }
+}

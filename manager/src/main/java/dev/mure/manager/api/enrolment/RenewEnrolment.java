@@ -1,0 +1,52 @@
+package dev.mure.manager.api.enrolment;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.trust.CertificateRequest;
+import dev.mure.trust.NodeIdentity;
+import dev.mure.trust.NodeRole;
+import dev.mure.v1.EnrolNode;
+import dev.mure.v1.IssueCertificateResponse;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Notes the next key of a node that has a certificate, unless it was removed. The role is what the state says by then; a node that it
+ * does not know, because the end of its history is lost, keeps the one that its certificate says.
+ */
+record RenewEnrolment(CertificateRequest certificateRequest, Caller caller) implements Decision<EnrolmentResult> {
+
+    @Override
+    public DecisionResult<EnrolmentResult> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        ClusterAuthority authority = ClusterAuthority.of(pending);
+        if (pending.nodeRemoved(caller.nodeId())) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.removedLine(caller.nodeId()));
+        }
+        Optional<Node> known = pending.node(caller.nodeId());
+        NodeRole role = role(known);
+        Mutation noted = Mutation.newBuilder()
+                .setEnrolNode(EnrolNode.newBuilder()
+                        .setNodeId(caller.nodeId())
+                        .setName(known.map(Node::getName).orElse(caller.nodeId()))
+                        .setEnrolment(EnrolmentResult.noted(known, role,
+                                ByteString.copyFrom(certificateRequest.keyDigest()))))
+                .build();
+        return new DecisionResult<>(List.of(noted), Optional.empty(),
+                new EnrolmentResult(new NodeIdentity(caller.nodeId(), role, authority.clusterId()), authority,
+                        IssueCertificateResponse.getDefaultInstance()));
+    }
+
+    private NodeRole role(Optional<Node> known) throws RejectedException {
+        Optional<Node> enrolled = known.filter(Node::hasEnrolment);
+        return enrolled.isPresent()
+                ? ClusterAuthority.role(enrolled.get().getEnrolment().getRole())
+                : caller.role();
+    }
+}

@@ -1,0 +1,54 @@
+package dev.mure.manager.api.enrolment;
+
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.v1.RotateRootRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * How operators replace the cluster's root.
+ *
+ * @param random for keys and secrets; a secure one
+ * @param wallTime what certificates are dated by
+ */
+public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
+
+    static final Duration LONGEST_GRACE = Duration.ofDays(30);
+
+    private static final Duration DEFAULT_GRACE = Duration.ofHours(1);
+
+    public RotateRoot rotate(RotateRootRequest request) throws RejectedException {
+        Instant now = CertificateTime.now(wallTime);
+        return new RotateRoot(own(request), absentGrace(request), random, now);
+    }
+
+    private Optional<CertificateAuthority> own(RotateRootRequest request) throws RejectedException {
+        if (request.getRootCertificate().isEmpty() && request.getRootKey().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(CertificateAuthority.ofOperator(request.getRootCertificate().toByteArray(),
+                    request.getRootKey().toByteArray(), wallTime.instant()));
+        } catch (IllegalArgumentException e) {
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
+        }
+    }
+
+    private static Duration absentGrace(RotateRootRequest request) throws RejectedException {
+        if (!request.hasAbsentGrace()) {
+            return DEFAULT_GRACE;
+        }
+        RequestChecks.require(Durations.isValid(request.getAbsentGrace()), "absent grace: is no duration");
+        Duration grace = Duration.ofMillis(Durations.toMillis(request.getAbsentGrace()));
+        RequestChecks.require(!grace.isNegative() && grace.compareTo(LONGEST_GRACE) <= 0,
+                "absent grace: must be from 0s to " + LONGEST_GRACE.toHours() + "h (30 days)");
+        return grace;
+    }
+}

@@ -1,0 +1,70 @@
+package dev.mure.manager.api.enrolment;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.RootRotationRule;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.trust.Certificates;
+import dev.mure.trust.RootCertificate;
+import dev.mure.v1.AwaitedNode;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.ClusterTrust;
+import dev.mure.v1.Node;
+import dev.mure.v1.RootRotation;
+import dev.mure.v1.RootView;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** The cluster's root as operators see it: without its key. */
+public final class RootViews {
+
+    private static final int MOST_AWAITED_SHOWN = 100;
+
+    private RootViews() {}
+
+    /** How it is at a state time. */
+    public static RootView of(ClusterState state, long nowMillis) {
+        ClusterTrust trust = state.cluster().map(Cluster::getTrust).orElse(ClusterTrust.getDefaultInstance());
+        List<Node> awaited = RootRotationRule.awaited(state);
+        List<Node> nodes = state.nodes().stream().filter(RootRotationRule::belongs).toList();
+        ByteString digest = digest(trust);
+        RootView.Builder view = RootView.newBuilder()
+                .setCertificate(trust.getRootCertificate())
+                .setNodes(nodes.size())
+                .setNodesDone((int) nodes.stream()
+                        .filter(node -> RootRotationRule.usesCertificateOf(node, digest))
+                        .count());
+        if (trust.hasRotation()) {
+            RootRotation rotation = trust.getRotation();
+            view.setCertificate(rotation.getRootCertificate())
+                    .setReplacing(true)
+                    .addAllAwaited(awaited.stream().limit(MOST_AWAITED_SHOWN).map(RootViews::view).toList())
+                    .setAbsentGraceLeft(Durations.fromMillis(
+                            Math.max(0, rotation.getAbsentUntilClockMillis() - nowMillis)));
+        }
+        return view.build();
+    }
+
+    /** From when to when the root is good that signs; empty if that is so now. */
+    public static Optional<String> datesOfOneNotGood(ClusterState state, Instant now) {
+        try {
+            RootCertificate root = ClusterAuthority.of(state).authority().root();
+            return root.isGood(now) ? Optional.empty() : Optional.of(root.dates());
+        } catch (RejectedException e) {
+            return Optional.empty(); // There is no cluster yet.
+        }
+    }
+
+    /** SHA-256 of the root that signs. */
+    static ByteString digest(ClusterTrust trust) {
+        return trust.hasRotation()
+                ? trust.getRotation().getRootDigest()
+                : ByteString.copyFrom(Certificates.sha256(trust.getRootCertificate().toByteArray()));
+    }
+
+    private static AwaitedNode view(Node node) {
+        return AwaitedNode.newBuilder().setId(node.getId()).setName(node.getName()).setState(node.getState()).build();
+    }
+}

@@ -1,0 +1,86 @@
+package dev.mure.manager.api.enrolment;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.NextState;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.planning.RootRotationRule;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.trust.Certificates;
+import dev.mure.trust.JoinToken;
+import dev.mure.trust.OutgoingRoot;
+import dev.mure.v1.ClientCertificate;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.RootRotation;
+import dev.mure.v1.RotateRootResponse;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * Begins to replace the cluster's root. In place of a replacement that is under way it begins anew: nodes trust the present root until the
+ * end, so it does not matter how far that one was.
+ *
+ * @param own the new authority; empty: a new one is made
+ * @param absentGrace how long nodes that are down are waited for
+ * @param random for keys and secrets; a secure one
+ * @param now wall time
+ */
+public record RotateRoot(Optional<CertificateAuthority> own, Duration absentGrace, RandomGenerator random, Instant now)
+        implements
+            Decision<RotateRootResponse> {
+
+    @Override
+    public DecisionResult<RotateRootResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        ClusterAuthority present = ClusterAuthority.of(pending);
+        requireThatAllCanFollow(pending);
+        CertificateAuthority next =
+                own.orElseGet(() -> CertificateAuthority.create(present.clusterId(), random, now));
+        ByteString root = ByteString.copyFrom(next.root().encoded());
+        RequestChecks.require(!root.equals(present.signingRoot()) && !root.equals(present.outgoingRoot()),
+                "root certificate: is the cluster's already");
+        OutgoingRoot outgoing = present.trusted().standBehind(next.root(), random, now);
+        Cluster.Builder cluster = present.cluster().toBuilder();
+        cluster.getTrustBuilder()
+                .setRotation(RootRotation.newBuilder()
+                        .setRootCertificate(root)
+                        .setRootKey(ByteString.copyFrom(next.encodedKey()))
+                        .setRootDigest(ByteString.copyFrom(next.root().digest()))
+                        .setCrossCertificate(ByteString.copyFrom(Certificates.encoded(outgoing.cross())))
+                        .setWorkerSecret(JoinToken.newSecret(random))
+                        .setManagerSecret(JoinToken.newSecret(random))
+                        .setBegunClockMillis(nowMillis)
+                        .setAbsentUntilClockMillis(nowMillis + absentGrace.toMillis()));
+        List<ClientCertificate> certificates = cluster.getClientCertificatesList()
+                .stream()
+                .map(certificate -> certificate.toBuilder().setOutgoing(true).build())
+                .toList();
+        cluster.clearClientCertificates().addAllClientCertificates(certificates);
+        List<Mutation> mutations = List.of(Mutation.newBuilder().setPutCluster(cluster).build());
+        return new DecisionResult<>(mutations, Optional.empty(),
+                RotateRootResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+    }
+
+    /** A node of a build before this one would trust nobody who has a certificate of the new root. */
+    private static void requireThatAllCanFollow(ClusterState state) throws RejectedException {
+        Optional<Node> silent = state.nodes()
+                .stream()
+                .filter(RootRotationRule::belongs)
+                .filter(node -> node.hasManager() || node.getState() == NodeState.NODE_STATE_READY)
+                .filter(node -> node.getEnrolment().getRootDigest().isEmpty())
+                .findFirst();
+        if (silent.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + silent.get().getName()
+                    + " has not said yet that it can follow: if it has just joined try again in a moment, else update"
+                    + " Mure there first, or remove the node if it is gone");
+        }
+    }
+}

@@ -1,0 +1,244 @@
+package dev.mure.manager.api.grpc;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.control.trust.ClientCertificates;
+import dev.mure.manager.api.forwarding.LeaderClient;
+import dev.mure.manager.state.limits.Limits;
+import dev.mure.trust.Certificates;
+import dev.mure.trust.PeerIdentity;
+import dev.mure.v1.EnrolmentGrpc;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out who calls and lets only those calls through that the {@link AccessTable} allows. Who calls is what the certificate of the
+ * connection says, whose chain and cluster the handshake has checked; a manager that passes a call on names the caller.
+ */
+public final class AccessControl implements ServerInterceptor {
+
+    private static final Attributes.Key<Peer> PEER = Attributes.Key.create("mure-peer");
+    private static final Attributes.Key<Boolean> TOO_MANY = Attributes.Key.create("mure-too-many-connections");
+    /** What is asked by those who have nothing to show yet, or nothing that counts. */
+    private static final String ENROLMENT = EnrolmentGrpc.getIssueCertificateMethod().getFullMethodName();
+
+    private final AppliedState state;
+    private final InstantSource wallTime;
+    private final AnonymousRateLimiter unknown;
+    private final ConnectionCounts connections = new ConnectionCounts();
+
+    /**
+     * That of a manager.
+     *
+     * @param wallTime what certificates are dated by
+     * @param nanoTime monotonic time in nanoseconds
+     */
+    public AccessControl(AppliedState state, InstantSource wallTime, LongSupplier nanoTime) {
+        this.state = state;
+        this.wallTime = wallTime;
+        unknown = new AnonymousRateLimiter(nanoTime);
+    }
+
+    /**
+     * For a door that finds out by itself who calls, and that nobody reaches but through it: it names the caller by
+     * {@link Caller#headers}. Whom it does not name is nobody.
+     */
+    public static ServerInterceptor named() {
+        return new ServerInterceptor() {
+            @Override
+            public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
+                    ServerCallHandler<Q, R> next) {
+                return answer(named(headers).orElse(Caller.NOBODY), call, headers, next);
+            }
+        };
+    }
+
+    /**
+     * Who a certificate that a handshake has accepted makes the caller.
+     *
+     * @throws StatusException if its holder is not let in at present
+     */
+    public Caller admit(X509Certificate certificate) throws StatusException {
+        Peer peer = Peer.of(certificate);
+        Optional<Status> objection = objection(peer).or(() -> removed(peer.caller));
+        if (objection.isPresent()) {
+            throw objection.get().asException();
+        }
+        return present(peer);
+    }
+
+    /** Reads a connection's certificate once, for all calls on it, and counts the connections of each. */
+    ServerTransportFilter peers() {
+        return new ServerTransportFilter() {
+            @Override
+            public Attributes transportReady(Attributes attributes) {
+                Peer peer = peer(attributes);
+                return attributes.toBuilder().set(PEER, peer).set(TOO_MANY, !connections.opened(peer.name())).build();
+            }
+
+            @Override
+            public void transportTerminated(@Nullable Attributes attributes) {
+                // One whose handshake failed has none.
+                Peer peer = attributes == null ? null : attributes.get(PEER);
+                if (peer != null) {
+                    connections.closed(peer.name());
+                }
+            }
+        };
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
+            ServerCallHandler<Q, R> next) {
+        Peer peer = Optional.ofNullable(call.getAttributes().get(PEER)).orElse(Peer.UNKNOWN);
+        Caller shown = present(peer);
+        Caller caller = caller(shown, headers);
+        if (!shown.equals(peer.caller) && headers.containsKey(LeaderClient.FORWARDED)) {
+            return refuseWhatWasPassedOn(call);
+        }
+        Optional<Status> objection = excess(call, peer).or(() -> objection(peer))
+                .or(() -> removed(shown))
+                .or(() -> removed(caller));
+        return objection.isPresent() ? refuse(call, objection.get()) : answer(caller, call, headers, next);
+    }
+
+    private static <Q, R> ServerCall.Listener<Q> answer(Caller caller, ServerCall<Q, R> call, Metadata headers,
+            ServerCallHandler<Q, R> next) {
+        String method = call.getMethodDescriptor().getFullMethodName();
+        if (AccessTable.allows(caller.kind(), method)) {
+            return Contexts.interceptCall(Context.current().withValue(Caller.KEY, caller), call, headers, next);
+        }
+        return refuse(call, caller.kind() == Caller.Kind.NOBODY
+                ? Status.UNAUTHENTICATED.withDescription(method + " needs a certificate of this cluster")
+                : Status.PERMISSION_DENIED.withDescription(method + " is not for " + caller.words()));
+    }
+
+    /** A manager that was made a worker may not have heard of it yet, and its client has done nothing wrong. */
+    private static <Q, R> ServerCall.Listener<Q> refuseWhatWasPassedOn(ServerCall<Q, R> call) {
+        call.close(Status.UNAVAILABLE.withDescription("the request was passed on by a node that manages no more"),
+                Statuses.notTaken());
+        return new ServerCall.Listener<>() {};
+    }
+
+    private static <Q, R> ServerCall.Listener<Q> refuse(ServerCall<Q, R> call, Status status) {
+        call.close(status, new Metadata());
+        return new ServerCall.Listener<>() {};
+    }
+
+    /** What a manager passes on was counted at its own door. */
+    private Optional<Status> excess(ServerCall<?, ?> call, Peer peer) {
+        if (Boolean.TRUE.equals(call.getAttributes().get(TOO_MANY))) {
+            return Optional.of(Status.RESOURCE_EXHAUSTED.withDescription("too many connections of " + peer.name()
+                    + ": at most " + Limits.CONNECTIONS_OF_ONE + " at a time"));
+        }
+        boolean toCount = peer.caller.kind() == Caller.Kind.NOBODY
+                || (peer.caller.kind() != Caller.Kind.MANAGER
+                        && call.getMethodDescriptor().getFullMethodName().equals(ENROLMENT));
+        return toCount
+                ? unknown.objection(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+                : Optional.empty();
+    }
+
+    private Optional<Status> removed(Caller caller) {
+        return state.current().nodeRemoved(caller.nodeId())
+                ? Optional.of(Statuses.removed(caller.nodeId()))
+                : Optional.empty();
+    }
+
+    /**
+     * Operators' certificates are looked at for each call, since their connections live on. Nodes renew theirs long before the end,
+     * and their connections live on as well.
+     */
+    private Optional<Status> objection(Peer peer) {
+        if (peer.operatorsCertificate.isEmpty()) {
+            return Optional.empty();
+        }
+        X509Certificate certificate = peer.operatorsCertificate.get();
+        if (wallTime.instant().isAfter(certificate.getNotAfter().toInstant())) {
+            return Optional.of(Status.UNAUTHENTICATED.withDescription(
+                    "the certificate of " + peer.caller.operator() + " has expired: ask for another one"));
+        }
+        return ClientCertificates.revoked(state.current(), certificate)
+                ? Optional.of(Status.PERMISSION_DENIED.withDescription(
+                        "the certificate of " + peer.caller.operator() + " was revoked"))
+                : Optional.empty();
+    }
+
+    /** A manager that was made a worker has no more power, whatever its certificate says. */
+    private Caller present(Peer peer) {
+        return peer.caller.kind() == Caller.Kind.MANAGER && state.current().keyRevoked(peer.keyDigest)
+                ? peer.caller.asWorker()
+                : peer.caller;
+    }
+
+    /** Who passes a call on may not have heard yet that its caller was made a worker; the leader has. */
+    private Caller caller(Caller peer, Metadata headers) {
+        if (peer.kind() != Caller.Kind.MANAGER || !headers.containsKey(Caller.HEADER)) {
+            return peer;
+        }
+        Caller caller = named(headers).orElse(Caller.NOBODY);
+        return caller.kind() == Caller.Kind.MANAGER && state.current().isWorker(caller.nodeId())
+                ? caller.asWorker()
+                : caller;
+    }
+
+    private static Optional<Caller> named(Metadata headers) {
+        return Optional.ofNullable(headers.get(Caller.HEADER)).flatMap(Caller::ofHeader);
+    }
+
+    private static Peer peer(Attributes attributes) {
+        SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+        Peer nobody = Peer.at(AnonymousRateLimiter.who(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
+        try {
+            return session == null ? nobody : Peer.of((X509Certificate) session.getPeerCertificates()[0]);
+        } catch (SSLPeerUnverifiedException e) {
+            return nobody;
+        }
+    }
+
+    /**
+     * The other end of a connection.
+     *
+     * @param name by which its connections are counted, and which is told to it
+     * @param keyDigest SHA-256 of its public key; empty of nobody
+     */
+    private record Peer(Caller caller, String name, ByteString keyDigest,
+            Optional<X509Certificate> operatorsCertificate) {
+
+        static final Peer UNKNOWN = at("somewhere");
+
+        static Peer at(String address) {
+            return new Peer(Caller.NOBODY, address, ByteString.EMPTY, Optional.empty());
+        }
+
+        static Peer of(X509Certificate certificate) {
+            try {
+                Caller caller = Caller.of(PeerIdentity.of(certificate));
+                return new Peer(caller, caller.words(), ByteString.copyFrom(Certificates.keyDigest(certificate)),
+                        caller.operator().isEmpty() ? Optional.empty() : Optional.of(certificate));
+            } catch (CertificateException e) {
+                // One that is neither a node's nor an operator's does not pass the handshake.
+                return UNKNOWN;
+            }
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.mure.manager.api.grpc;
+
+import dev.mure.features.MethodRules;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.MethodSchema;
+import dev.mure.v1.Callers;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.DispatchGrpc;
+import dev.mure.v1.EnrolmentGrpc;
+import dev.mure.v1.PeerGrpc;
+import io.grpc.ServiceDescriptor;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Who may call what: as the schema says of our own methods. What nobody is named for nobody may call. */
+final class AccessTable {
+
+    private static final Set<Caller.Kind> EVERYBODY = EnumSet.allOf(Caller.Kind.class);
+    private static final Set<Caller.Kind> KNOWN = EnumSet.complementOf(EnumSet.of(Caller.Kind.NOBODY));
+
+    private static final Map<String, Set<Caller.Kind>> TABLE = table();
+
+    private AccessTable() {}
+
+    private static Map<String, Set<Caller.Kind>> table() {
+        Map<String, Set<Caller.Kind>> table = new HashMap<>();
+        for (ServiceDescriptor ours : List.of(ControlGrpc.getServiceDescriptor(), DispatchGrpc.getServiceDescriptor(),
+                PeerGrpc.getServiceDescriptor(), EnrolmentGrpc.getServiceDescriptor())) {
+            ours.getMethods()
+                    .forEach(method -> table.put(method.getFullMethodName(),
+                            kinds(MethodRules.callers(MethodSchema.of(method)))));
+        }
+        all(table, HealthGrpc.getServiceDescriptor(), KNOWN);
+        all(table, ServerReflectionGrpc.getServiceDescriptor(), kinds(Callers.CALLERS_READERS));
+        all(table, io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor(),
+                kinds(Callers.CALLERS_READERS));
+        table.put(HealthGrpc.getCheckMethod().getFullMethodName(), EVERYBODY);
+        return Map.copyOf(table);
+    }
+
+    private static void all(Map<String, Set<Caller.Kind>> table, ServiceDescriptor service, Set<Caller.Kind> who) {
+        service.getMethods().forEach(method -> table.put(method.getFullMethodName(), who));
+    }
+
+    private static Set<Caller.Kind> kinds(Callers callers) {
+        return switch (callers) {
+            case CALLERS_ALL -> EVERYBODY;
+            case CALLERS_NODES -> EnumSet.of(Caller.Kind.WORKER, Caller.Kind.MANAGER);
+            case CALLERS_MANAGERS -> EnumSet.of(Caller.Kind.MANAGER);
+            case CALLERS_ADMINS -> EnumSet.of(Caller.Kind.MANAGER, Caller.Kind.OPERATOR);
+            case CALLERS_READERS -> EnumSet.of(Caller.Kind.MANAGER, Caller.Kind.OPERATOR, Caller.Kind.READER);
+            case CALLERS_NOBODY, UNRECOGNIZED -> Set.of();
+        };
+    }
+
+    /** Whether such a caller may call a method, by its full name. */
+    static boolean allows(Caller.Kind caller, String method) {
+        return TABLE.getOrDefault(method, Set.of()).contains(caller);
+    }
+}

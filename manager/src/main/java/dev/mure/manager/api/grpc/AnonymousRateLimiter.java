@@ -1,0 +1,55 @@
+package dev.mure.manager.api.grpc;
+
+import dev.mure.manager.state.limits.RateLimiter;
+import dev.mure.manager.state.limits.Limits;
+import io.grpc.Status;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps those in bounds who have no certificate yet: per address, and all of them together. */
+final class AnonymousRateLimiter {
+
+    /** A user of IPv6 has at least so much of an address to himself (RFC 6177). */
+    private static final int IPV6_PREFIX_BYTES = 8;
+    private static final String ALL = "all";
+
+    private final RateLimiter each;
+    private final RateLimiter all;
+
+    AnonymousRateLimiter(LongSupplier nanoTime) {
+        each = new RateLimiter(Limits.UNKNOWN_CALLS_AT_ONCE, Limits.UNKNOWN_CALLS_PER_SECOND, Limits.ADDRESSES, nanoTime);
+        all = new RateLimiter(Limits.ALL_UNKNOWN_CALLS_AT_ONCE, Limits.ALL_UNKNOWN_CALLS_PER_SECOND, 1, nanoTime);
+    }
+
+    /** Why a call from an address is not taken; empty if it is. One that is refused for its own rate does not count for all. */
+    Optional<Status> objection(@Nullable SocketAddress from) {
+        String who = who(from);
+        if (!each.allows(who)) {
+            return Optional.of(Status.RESOURCE_EXHAUSTED
+                    .withDescription("too many calls without a certificate from " + who + ": try again in a second"));
+        }
+        return all.allows(ALL)
+                ? Optional.empty()
+                : Optional.of(Status.RESOURCE_EXHAUSTED
+                        .withDescription("too many calls without a certificate: try again in a second"));
+    }
+
+    /** The address without its port; of IPv6 the part that one user has. */
+    static String who(@Nullable SocketAddress from) {
+        InetAddress address = from instanceof InetSocketAddress internet ? internet.getAddress() : null;
+        if (address == null) {
+            return "somewhere";
+        }
+        return address instanceof Inet6Address
+                ? HexFormat.ofDelimiter(":")
+                        .formatHex(Arrays.copyOf(address.getAddress(), IPV6_PREFIX_BYTES)) + "::/64"
+                : address.getHostAddress();
+    }
+}

@@ -1,0 +1,179 @@
+package dev.mure.manager.api.grpc;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.forwarding.LeaderClient;
+import dev.mure.v1.RequestId;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.MDC;
+import org.slf4j.event.Level;
+
+/**
+ * Logs each call that answers once: who asked for what, and what became of it. A change that a client asks for is told at INFO,
+ * on the manager that was asked and on the leader, with the client's request id in both; other calls at DEBUG. Whatever a handler
+ * logs on its own thread has the request id too, as {@link #REQUEST} of the log's context.
+ */
+public final class CallLogger implements ServerInterceptor {
+
+    /** Name of the request id in the log's context. */
+    static final String REQUEST = "request";
+
+    /** Hears of every call that ended. Must not block. */
+    public interface Listener {
+
+        /**
+         * A call has ended.
+         *
+         * @param method {@code Service/Method}, the service without its package
+         * @param took from the whole request to the end of the answer
+         */
+        void ended(String method, Status.Code code, Duration took);
+    }
+
+    private static final Logger log = LoggerFactory.getLogger(CallLogger.class);
+
+    private static final double TENTH_OF_A_MILLI = TimeUnit.MICROSECONDS.toNanos(100);
+    private static final int LONGEST_ID = 64;
+    /** A client's id must not look like something else in a log. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("[^\\x21-\\x7e]");
+
+    private final Listener listener;
+    private final LongSupplier nanoTime;
+
+    /**
+     * A log of calls.
+     *
+     * @param nanoTime monotonic time in nanoseconds
+     */
+    public CallLogger(Listener listener, LongSupplier nanoTime) {
+        this.listener = listener;
+        this.nanoTime = nanoTime;
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
+            ServerCallHandler<Q, R> next) {
+        if (call.getMethodDescriptor().getType() != MethodType.UNARY) {
+            return next.startCall(call, headers);
+        }
+        Logged<Q, R> logged = new Logged<>(call, headers.containsKey(LeaderClient.FORWARDED));
+        return new Heard<>(next.startCall(logged, headers), logged);
+    }
+
+    /** The request id of a message that has a place for one. */
+    private static Optional<String> requestId(Object message) {
+        if (message instanceof Message request) {
+            FieldDescriptor field = request.getDescriptorForType().findFieldByName(REQUEST);
+            if (field != null && !field.isRepeated() && request.getField(field) instanceof RequestId id) {
+                String printable = UNPRINTABLE.matcher(id.getId()).replaceAll("_");
+                return Optional.of(printable.substring(0, Math.min(LONGEST_ID, printable.length())));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private final class Logged<Q, R> extends SimpleForwardingServerCall<Q, R> {
+
+        private final Caller caller = Caller.current();
+        private final boolean passedOn;
+        private final AtomicBoolean ended = new AtomicBoolean();
+        private volatile long begun = nanoTime.getAsLong();
+        private volatile Optional<String> request = Optional.empty();
+
+        Logged(ServerCall<Q, R> call, boolean passedOn) {
+            super(call);
+            this.passedOn = passedOn;
+        }
+
+        void asked(Q message) {
+            begun = nanoTime.getAsLong();
+            request = requestId(message);
+        }
+
+        /** Runs the handler with the request id in its log. */
+        void handled(Runnable handler) {
+            Optional<String> id = request.filter(text -> !text.isEmpty());
+            id.ifPresent(text -> MDC.put(REQUEST, text));
+            try {
+                handler.run();
+            } finally {
+                id.ifPresent(_ -> MDC.remove(REQUEST));
+            }
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            super.close(status, trailers);
+            end(status);
+        }
+
+        void end(Status status) {
+            if (ended.compareAndSet(false, true)) {
+                Duration took = Duration.ofNanos(nanoTime.getAsLong() - begun);
+                String method = method();
+                listener.ended(method, status.getCode(), took);
+                Level level = request.isPresent() ? Level.INFO : Level.DEBUG;
+                if (log.isEnabledForLevel(level)) {
+                    handled(() -> log.atLevel(level).log("{} of {}{}: {} in {} ms", method, caller.words(),
+                            passedOn ? ", passed on by another manager" : "", outcome(status),
+                            Math.round(took.toNanos() / TENTH_OF_A_MILLI) / 10.0));
+                }
+            }
+        }
+
+        private String method() {
+            String full = getMethodDescriptor().getFullMethodName();
+            return full.substring(full.lastIndexOf('.') + 1);
+        }
+
+        private static String outcome(Status status) {
+            String description = status.getDescription();
+            return status.isOk() || description == null
+                    ? status.getCode().name()
+                    : status.getCode() + ", " + description;
+        }
+    }
+
+    private static final class Heard<Q> extends SimpleForwardingServerCallListener<Q> {
+
+        private final CallLogger.Logged<Q, ?> logged;
+
+        Heard(ServerCall.Listener<Q> delegate, CallLogger.Logged<Q, ?> logged) {
+            super(delegate);
+            this.logged = logged;
+        }
+
+        @Override
+        public void onMessage(Q message) {
+            logged.asked(message);
+            super.onMessage(message);
+        }
+
+        @Override
+        public void onHalfClose() {
+            logged.handled(super::onHalfClose);
+        }
+
+        @Override
+        public void onCancel() {
+            logged.end(Status.CANCELLED);
+            super.onCancel();
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package dev.mure.manager.api.grpc;
+
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.encryption.WrongUnlockKeyException;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.UnlockManagerRequest;
+import dev.mure.v1.UnlockManagerResponse;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+
+/** The Control API of a manager that is locked: it can be unlocked, and says at every other call that it must be. */
+public final class LockedControl extends ControlGrpc.ControlImplBase {
+
+    /** In Docker's words. */
+    public static final String LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
+            + " \"mure swarm unlock\" to unlock it.";
+
+    /** What is locked. */
+    public interface Lock {
+
+        /**
+         * Opens it.
+         *
+         * @throws WrongUnlockKeyException if that is not its key
+         * @throws IOException if what is behind it can't be read
+         */
+        void open(UnlockKey key) throws WrongUnlockKeyException, IOException;
+    }
+
+    private final Lock lock;
+
+    private LockedControl(Lock lock) {
+        this.lock = lock;
+    }
+
+    /** The service. */
+    public static ServerServiceDefinition of(Lock lock) {
+        return ServerInterceptors.intercept(new LockedControl(lock), new NothingElse());
+    }
+
+    @Override
+    public void unlockManager(UnlockManagerRequest request, StreamObserver<UnlockManagerResponse> out) {
+        try {
+            lock.open(UnlockKey.parse(request.getUnlockKey()));
+        } catch (IllegalArgumentException | WrongUnlockKeyException e) {
+            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e))));
+            return;
+        } catch (IOException e) {
+            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e))));
+            return;
+        }
+        out.onNext(UnlockManagerResponse.getDefaultInstance());
+        out.onCompleted();
+    }
+
+    private static final class NothingElse implements ServerInterceptor {
+
+        @Override
+        public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
+                ServerCallHandler<Q, R> next) {
+            if (call.getMethodDescriptor().getFullMethodName()
+                    .equals(ControlGrpc.getUnlockManagerMethod().getFullMethodName())) {
+                return next.startCall(call, headers);
+            }
+            StatusException locked = Statuses.locked(LOCKED);
+            Metadata trailers = locked.getTrailers();
+            call.close(Status.fromThrowable(locked), trailers == null ? new Metadata() : trailers);
+            return new ServerCall.Listener<>() {};
+        }
+    }
+}

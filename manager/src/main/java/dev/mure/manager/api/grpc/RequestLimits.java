@@ -1,0 +1,55 @@
+package dev.mure.manager.api.grpc;
+
+import com.google.protobuf.Message;
+import dev.mure.spec.InvalidSpecException;
+import dev.mure.spec.RequestSizes;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.Optional;
+
+/**
+ * Refuses requests that are larger than any sensible one, whatever they ask: in all, in the length of a list, in the length of a text.
+ * Handlers behind it may go through lists without counting.
+ */
+public final class RequestLimits implements ServerInterceptor {
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
+            ServerCallHandler<Q, R> next) {
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+            private boolean refused;
+
+            @Override
+            public void onMessage(Q message) {
+                Optional<String> fault = refused ? Optional.empty() : fault((Message) message);
+                if (fault.isPresent()) {
+                    refused = true;
+                    call.close(Status.INVALID_ARGUMENT.withDescription(fault.get()), new Metadata());
+                } else if (!refused) {
+                    super.onMessage(message);
+                }
+            }
+
+            @Override
+            public void onHalfClose() {
+                if (!refused) {
+                    super.onHalfClose();
+                }
+            }
+        };
+    }
+
+    /** What is wrong with a request; empty if nothing is. */
+    static Optional<String> fault(Message request) {
+        try {
+            RequestSizes.check(request);
+            return Optional.empty();
+        } catch (InvalidSpecException e) {
+            return Optional.ofNullable(e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,246 @@
+package dev.mure.manager.api.http;
+
+import com.google.protobuf.Message;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.state.limits.HttpTimeouts;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/**
+ * Serves gRPC services over HTTP/1.1 in the manner of the Connect protocol: {@code POST /SERVICE/METHOD}, messages as protobuf or
+ * JSON. No compression. Methods that stream both ways are beyond the protocol: see {@link DuplexCall}.
+ */
+public final class ConnectBridge extends Handler.Abstract {
+
+    private static final int MAX_TIMEOUT_DIGITS = 10;
+    private static final byte[] EMPTY_END = "{}".getBytes(StandardCharsets.UTF_8);
+
+    private final Map<String, MethodDescriptor<Message, Message>> methods = new HashMap<>();
+    private final List<String> servicePaths;
+    private final InProcessChannel calls;
+    private final Callers callers;
+    private final HttpTimeouts timeout;
+
+    /** Finds out who makes a request. */
+    public interface Callers {
+
+        /**
+         * Who it is.
+         *
+         * @throws StatusException if that one is not let in
+         */
+        Caller of(Request request) throws StatusException;
+    }
+
+    /** @param timeout how long clients may take */
+    public ConnectBridge(InProcessChannel calls, Callers callers, HttpTimeouts timeout) {
+        this.calls = calls;
+        this.callers = callers;
+        this.timeout = timeout;
+        servicePaths =
+                calls.services().stream().map(service -> '/' + service.getServiceDescriptor().getName() + '/').toList();
+        for (ServerServiceDefinition service : calls.services()) {
+            for (MethodDescriptor<?, ?> method : service.getServiceDescriptor().getMethods()) {
+                @SuppressWarnings("unchecked") // Services are generated from protobuf.
+                MethodDescriptor<Message, Message> messages = (MethodDescriptor<Message, Message>) method;
+                methods.put('/' + method.getFullMethodName(), messages);
+            }
+        }
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) {
+        String path = Request.getPathInContext(request);
+        if (servicePaths.stream().noneMatch(path::startsWith)) {
+            return false;
+        }
+        MethodDescriptor<Message, Message> method = methods.get(path);
+        if (method == null) {
+            JsonResponse.error(response, callback, 404,
+                    Status.UNIMPLEMENTED.withDescription("there is no method " + path));
+        } else if (!request.getMethod().equals("POST")) {
+            response.getHeaders().put(HttpHeader.ALLOW, "POST");
+            JsonResponse.error(response, callback, 405, Status.UNIMPLEMENTED.withDescription(path + " takes POST only"));
+        } else if (method.getType() == MethodType.UNARY) {
+            unary(method, request, response, callback);
+        } else if (method.getType() == MethodType.BIDI_STREAMING) {
+            duplex(method, request, response, callback);
+        } else {
+            streaming(method, request, response, callback);
+        }
+        return true;
+    }
+
+    private void unary(MethodDescriptor<Message, Message> method, Request request, Response response,
+            Callback callback) {
+        Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/");
+        if (codec.isEmpty()) {
+            unsupported(response, callback, "application/proto or application/json");
+            return;
+        }
+        byte[] body;
+        try {
+            Channel caller = calls.as(callers.of(request));
+            requireIdentity(request, "Content-Encoding");
+            CallOptions options = options(request);
+            Message message = parse(codec.get(), RequestBody.read(request, timeout.body()), method);
+            body = codec.get().write(ClientCalls.blockingUnaryCall(caller, method, options, message));
+        } catch (StatusException e) {
+            JsonResponse.error(response, callback, e.getStatus());
+            return;
+        } catch (StatusRuntimeException e) {
+            JsonResponse.error(response, callback, ConnectErrorBody.of(e.getStatus(), e.getTrailers()));
+            return;
+        } catch (IOException e) {
+            JsonResponse.error(response, callback,
+                    Status.INTERNAL.withDescription("the answer can't be written: " + e.getMessage()));
+            return;
+        }
+        JsonResponse.send(response, ConnectionTimeout.until(callback, request, timeout.answer()), 200,
+                "application/" + codec.get().id(), body);
+    }
+
+    private void streaming(MethodDescriptor<Message, Message> method, Request request, Response response,
+            Callback callback) {
+        Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/connect+");
+        if (codec.isEmpty()) {
+            unsupported(response, callback, "application/connect+proto or application/connect+json");
+            return;
+        }
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/connect+" + codec.get().id());
+        response.getHeaders().put(HttpHeader.CACHE_CONTROL, "no-store");
+        // The rest of the connection is ours, so that its end can be noticed while nothing is sent.
+        response.getHeaders().put(HttpHeader.CONNECTION, "close");
+        ByteBuffer end;
+        Context.CancellableContext context = Context.current().withCancellation();
+        try {
+            Channel caller = calls.as(callers.of(request));
+            requireIdentity(request, "Connect-Content-Encoding");
+            CallOptions options = options(request);
+            Message message = parse(codec.get(),
+                    RequestBody.onlyEnvelope(RequestBody.read(request, timeout.body())), method);
+            DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client has gone")));
+            Iterator<Message> messages =
+                    context.call(() -> ClientCalls.blockingServerStreamingCall(caller, method, options, message));
+            StreamBody body = new StreamBody(response, timeout.message());
+            while (messages.hasNext()) {
+                body.write(StreamFrame.of(StreamFrame.MESSAGE, codec.get().write(messages.next())));
+            }
+            end = wellEnded();
+        } catch (StatusException e) {
+            end = failure(e.getStatus());
+        } catch (StatusRuntimeException e) {
+            end = StreamFrame.of(StreamFrame.END_OF_STREAM, ConnectErrorBody.of(e.getStatus(), e.getTrailers()).endOfStream());
+        } catch (IOException e) {
+            // Nobody reads any more.
+            callback.failed(e);
+            return;
+        } catch (Exception e) {
+            end = failure(Status.INTERNAL.withDescription("the stream failed"));
+        } finally {
+            context.cancel(null);
+        }
+        response.write(true, end, callback);
+    }
+
+    private void duplex(MethodDescriptor<Message, Message> method, Request request, Response response,
+            Callback callback) {
+        Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/connect+");
+        if (codec.isEmpty() || !DuplexCall.isWanted(request)) {
+            JsonResponse.error(response, callback, 426, Status.INVALID_ARGUMENT.withDescription(
+                    "this method streams both ways: call it over gRPC, or with Connection: Upgrade, Upgrade: "
+                            + DuplexCall.PROTOCOL + " and Content-Type: application/connect+proto"));
+            return;
+        }
+        try {
+            DuplexCall.open(request, response, callback, calls.executor(), codec.get(), calls.as(callers.of(request)),
+                    method);
+        } catch (StatusException e) {
+            JsonResponse.error(response, callback, e.getStatus());
+        }
+    }
+
+    /** The frame that ends a stream without an error. */
+    static ByteBuffer wellEnded() {
+        return StreamFrame.of(StreamFrame.END_OF_STREAM, EMPTY_END);
+    }
+
+    private static ByteBuffer failure(Status status) {
+        return StreamFrame.of(StreamFrame.END_OF_STREAM, ConnectErrorBody.of(status).endOfStream());
+    }
+
+    static Message parse(MessageCodec codec, byte[] bytes, MethodDescriptor<Message, Message> method)
+            throws StatusException {
+        try {
+            PrototypeMarshaller<Message> marshaller = (PrototypeMarshaller<Message>) method.getRequestMarshaller();
+            return codec.parse(bytes, Objects.requireNonNull(marshaller.getMessagePrototype()));
+        } catch (IOException | IllegalStateException e) {
+            // Gson's own complaints reach here as both.
+            throw Status.INVALID_ARGUMENT
+                    .withDescription("the request body is not a valid " + codec.id() + " message: " + firstLine(e))
+                    .asException();
+        }
+    }
+
+    private static String firstLine(Exception e) {
+        String text = Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
+        return text.lines().findFirst().orElse("").strip();
+    }
+
+    private static String contentType(Request request) {
+        return Objects.requireNonNullElse(request.getHeaders().get(HttpHeader.CONTENT_TYPE), "");
+    }
+
+    private static void unsupported(Response response, Callback callback, String wanted) {
+        response.getHeaders().put("Accept-Post", wanted.replace(" or ", ", "));
+        JsonResponse.error(response, callback, 415,
+                Status.INVALID_ARGUMENT.withDescription("the content type must be " + wanted));
+    }
+
+    private static void requireIdentity(Request request, String header) throws StatusException {
+        String encoding = request.getHeaders().get(header);
+        if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
+            throw Status.UNIMPLEMENTED.withDescription(header + " " + encoding + " is not supported: use identity")
+                    .asException();
+        }
+    }
+
+    /** With the client's deadline, if it sets one. The services bound their own waits. */
+    private static CallOptions options(Request request) throws StatusException {
+        String millis = request.getHeaders().get("Connect-Timeout-Ms");
+        if (millis == null) {
+            return CallOptions.DEFAULT;
+        }
+        if (millis.isEmpty() || millis.length() > MAX_TIMEOUT_DIGITS
+                || !millis.chars().allMatch(c -> c >= '0' && c <= '9')) {
+            throw Status.INVALID_ARGUMENT
+                    .withDescription("Connect-Timeout-Ms must be a number of milliseconds of at most 10 digits")
+                    .asException();
+        }
+        return CallOptions.DEFAULT.withDeadlineAfter(Long.parseLong(millis), TimeUnit.MILLISECONDS);
+    }
+}

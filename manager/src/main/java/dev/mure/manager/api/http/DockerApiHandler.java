@@ -1,0 +1,140 @@
+package dev.mure.manager.api.http;
+
+import dev.mure.manager.api.docker.DockerResponse;
+import dev.mure.manager.api.docker.DockerApi;
+import dev.mure.manager.api.docker.DockerApiException;
+import dev.mure.manager.api.docker.DockerRequest;
+import dev.mure.manager.api.docker.PollState;
+import dev.mure.manager.state.limits.HttpTimeouts;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Attributes;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.Fields;
+
+/** HTTP as clients of Docker's speak it, in front of {@link DockerApi}. */
+public final class DockerApiHandler extends Handler.Abstract {
+
+    private static final String LAST_SHOWN = PollState.class.getName();
+
+    private final InProcessChannel calls;
+    private final ConnectBridge.Callers callers;
+    private final DockerApi api;
+    private final HttpTimeouts timeout;
+
+    /** @param timeout how long clients may take */
+    public DockerApiHandler(InProcessChannel calls, ConnectBridge.Callers callers, DockerApi api, HttpTimeouts timeout) {
+        this.calls = calls;
+        this.callers = callers;
+        this.api = api;
+        this.timeout = timeout;
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) {
+        DockerResponse answer;
+        // Of an answer that goes on for long the calls begin with the request, so they end with it.
+        Context.CancellableContext context = Context.current().withCancellation();
+        Context before = context.attach();
+        try {
+            Optional<List<String>> path = DockerApi.path(Request.getPathInContext(request));
+            if (path.isEmpty()) {
+                return false;
+            }
+            answer = api.answer(read(request, path.get()));
+        } catch (DockerApiException e) {
+            answer = DockerResponse.of(e);
+        } catch (StatusException e) {
+            answer = DockerResponse.of(DockerApiException.of(e.getStatus()));
+        } finally {
+            context.detach(before);
+        }
+        response.getHeaders().put("Api-Version", DockerApi.VERSION);
+        response.getHeaders().put("Docker-Experimental", "false");
+        response.getHeaders().put("Ostype", "linux");
+        response.getHeaders().put("Swarm", api.swarm());
+        switch (answer) {
+            case DockerResponse.Whole(int status, String contentType, String text) -> JsonResponse.send(response,
+                    ConnectionTimeout.until(callback, request, timeout.answer()), status, contentType,
+                    text.getBytes(StandardCharsets.UTF_8));
+            case DockerResponse.Streamed(String contentType, DockerResponse.Output output) -> {
+                response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
+                stream(output, request, response, callback, context);
+            }
+        }
+        return true;
+    }
+
+    private DockerRequest read(Request request, List<String> path) throws StatusException {
+        Map<String, String> query = new HashMap<>();
+        List<String> segments;
+        try {
+            for (Fields.Field parameter : Request.extractQueryParameters(request)) {
+                query.put(parameter.getName(), Objects.requireNonNullElse(parameter.getValue(), ""));
+            }
+            segments = path.stream()
+                    .map(segment -> URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8))
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            throw Status.INVALID_ARGUMENT.withDescription("the address has a % without two hexadecimal digits")
+                    .withCause(e)
+                    .asException();
+        }
+        return new DockerRequest(request.getMethod(), segments, query,
+                Objects.requireNonNullElse(request.getHeaders().get("X-Registry-Auth"), ""),
+                new String(RequestBody.read(request, timeout.body()), StandardCharsets.UTF_8),
+                calls.as(callers.of(request)), lastShown(request));
+    }
+
+    private static PollState lastShown(Request request) {
+        Attributes connection = request.getConnectionMetaData();
+        if (connection.getAttribute(LAST_SHOWN) instanceof PollState known) {
+            return known;
+        }
+        PollState first = new PollState();
+        connection.setAttribute(LAST_SHOWN, first);
+        return first;
+    }
+
+    private void stream(DockerResponse.Output output, Request request, Response response, Callback callback,
+            Context.CancellableContext context) {
+        // The rest of the connection is ours, so that its end can be noticed while nothing is sent.
+        response.getHeaders().put(HttpHeader.CONNECTION, "close");
+        if (request.getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
+            // docker-py takes what comes in another way for an error.
+            response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
+        }
+        DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client has gone")));
+        StreamBody body = new StreamBody(response, timeout.message());
+        try {
+            // Clients wait for the head before they wait for lines.
+            body.write(BufferUtil.EMPTY_BUFFER);
+            context.call(() -> {
+                output.writeTo(bytes -> body.write(ByteBuffer.wrap(bytes)));
+                return true;
+            });
+            response.write(true, BufferUtil.EMPTY_BUFFER, callback);
+        } catch (Exception e) {
+            // Nobody reads any more.
+            callback.failed(e);
+        } finally {
+            context.cancel(null);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package dev.mure.manager.api.http;
+
+import com.google.protobuf.Message;
+import dev.mure.spec.SpecLimits;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.ClientCalls;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.AbstractConnection;
+import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.HttpStream;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Blocker;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.Callback;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A method that streams both ways, over a connection that HTTP was only used to open: from then on each side sends the messages of a
+ * stream, framed as in any other, whenever it likes. A side that has nothing to say sends pings, so that one that vanished is noticed.
+ */
+final class DuplexCall extends AbstractConnection implements Connection.UpgradeTo {
+
+    static final String PROTOCOL = "mure-stream";
+
+    private static final Logger log = LoggerFactory.getLogger(DuplexCall.class);
+    /** Clients send a ping three times as often. */
+    private static final Duration SILENCE = Duration.ofSeconds(30);
+
+    private final MessageCodec codec;
+    private final Channel channel;
+    private final MethodDescriptor<Message, Message> method;
+    private ByteBuffer received = BufferUtil.allocate(1 << 14);
+
+    private DuplexCall(EndPoint endPoint, Executor executor, MessageCodec codec, Channel channel,
+            MethodDescriptor<Message, Message> method) {
+        super(endPoint, executor);
+        this.codec = codec;
+        this.channel = channel;
+        this.method = method;
+    }
+
+    /** Whether a request asks for such a connection. */
+    static boolean isWanted(Request request) {
+        return PROTOCOL.equalsIgnoreCase(request.getHeaders().get(HttpHeader.UPGRADE));
+    }
+
+    /** Answers a request by taking over its connection. */
+    static void open(Request request, Response response, Callback callback, Executor executor, MessageCodec codec,
+            Channel channel, MethodDescriptor<Message, Message> method) {
+        EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
+        endPoint.setIdleTimeout(SILENCE.toMillis());
+        request.setAttribute(HttpStream.UPGRADE_CONNECTION_ATTRIBUTE,
+                new DuplexCall(endPoint, executor, codec, channel, method));
+        response.setStatus(101);
+        response.getHeaders().put(HttpHeader.CONNECTION, "Upgrade");
+        response.getHeaders().put(HttpHeader.UPGRADE, PROTOCOL);
+        response.write(true, BufferUtil.EMPTY_BUFFER, callback);
+    }
+
+    /** What the client sent right behind its request. */
+    @Override
+    public void onUpgradeTo(ByteBuffer early) {
+        received = BufferUtil.allocate(Math.max(1 << 14, early.remaining()));
+        BufferUtil.append(received, early);
+    }
+
+    @Override
+    public void onOpen() {
+        super.onOpen();
+        Thread.ofVirtual().name("duplex-call").start(this::run);
+    }
+
+    @Override
+    public void onFillable() {
+        // Read by a thread of our own.
+    }
+
+    private void run() {
+        BlockingClientCall<Message, Message> call =
+                ClientCalls.blockingBidiStreamingCall(channel, method, CallOptions.DEFAULT);
+        Thread _ = Thread.ofVirtual().name("duplex-input").start(() -> passInput(call));
+        try {
+            for (Message next = call.read(); next != null; next = call.read()) {
+                write(StreamFrame.of(StreamFrame.MESSAGE, codec.write(next)));
+            }
+            write(ConnectBridge.wellEnded());
+        } catch (StatusException e) {
+            writeEnd(ConnectErrorBody.of(e.getStatus(), e.getTrailers()));
+        } catch (IOException e) {
+            call.cancel("the client has gone", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            // Ends the thread that reads, too.
+            getEndPoint().close();
+        }
+    }
+
+    private void writeEnd(ConnectErrorBody error) {
+        try {
+            write(StreamFrame.of(StreamFrame.END_OF_STREAM, error.endOfStream()));
+        } catch (IOException e) {
+            log.debug("Nobody hears how the stream ended", e);
+        }
+    }
+
+    private void passInput(BlockingClientCall<Message, Message> call) {
+        try {
+            while (true) {
+                ByteBuffer header = ByteBuffer.wrap(read(StreamFrame.HEADER_BYTES));
+                byte flags = header.get();
+                int length = header.getInt();
+                if (length < 0 || length > SpecLimits.REQUEST_BYTES) {
+                    throw new IOException("a message of " + Integer.toUnsignedLong(length) + " bytes");
+                }
+                byte[] message = read(length);
+                switch (flags) {
+                    case StreamFrame.MESSAGE -> call.write(ConnectBridge.parse(codec, message, method));
+                    case StreamFrame.END_OF_STREAM -> call.halfClose();
+                    case StreamFrame.PING -> write(StreamFrame.of(StreamFrame.PING, new byte[0]));
+                    default -> throw new IOException("a frame of an unknown kind");
+                }
+            }
+        } catch (IOException e) {
+            call.cancel("the client has gone", e);
+        } catch (StatusException e) {
+            call.cancel(e.getMessage(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private byte[] read(int count) throws IOException, InterruptedException {
+        byte[] bytes = new byte[count];
+        int have = 0;
+        while (have < count) {
+            if (!received.hasRemaining()) {
+                fill();
+            }
+            int part = Math.min(count - have, received.remaining());
+            received.get(bytes, have, part);
+            have += part;
+        }
+        return bytes;
+    }
+
+    private void fill() throws IOException {
+        BufferUtil.clear(received);
+        int count = getEndPoint().fill(received);
+        while (count == 0) {
+            try (Blocker.Callback readable = Blocker.callback()) {
+                getEndPoint().fillInterested(readable);
+                readable.block();
+            }
+            count = getEndPoint().fill(received);
+        }
+        if (count < 0) {
+            throw new EOFException("the connection was closed");
+        }
+    }
+
+    /** Returns when the connection has taken it, so that a client that reads slowly slows down the task. */
+    private synchronized void write(ByteBuffer bytes) throws IOException {
+        try (Blocker.Callback written = Blocker.callback()) {
+            getEndPoint().write(written, Objects.requireNonNull(bytes));
+            written.block();
+        }
+    }
+}

@@ -1,0 +1,245 @@
+package dev.mure.manager.api.http;
+
+import dev.mure.manager.state.limits.Limits;
+import dev.mure.manager.state.limits.HttpTimeouts;
+import dev.mure.trust.NodeTls;
+import io.grpc.Status;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.http.HttpCompliance;
+import org.eclipse.jetty.http.HttpVersion;
+import org.eclipse.jetty.server.AbstractConnector;
+import org.eclipse.jetty.server.ConnectionFactory;
+import org.eclipse.jetty.server.Connector;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.SslConnectionFactory;
+import org.eclipse.jetty.unixdomain.server.UnixDomainServerConnector;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.component.Graceful;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The HTTP server of a manager. Handlers run on virtual threads and may block. */
+public final class HttpApiServer implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(HttpApiServer.class);
+
+    /** Clients that come all at once wait to be let in, instead of being turned away. */
+    private static final int MAX_BACKLOG = 1_024;
+    private static final int PLATFORM_THREADS = 16;
+    /** Of Jetty, for connections that are open when it shuts down. */
+    private static final int KEEP_IDLE_TIMEOUTS = -1;
+    /** Of the kernel; one byte ends it. */
+    private static final int MAX_SOCKET_PATH = 107;
+
+    /**
+     * The Unix socket.
+     *
+     * @param path of its file; who may write to it is an operator
+     * @param group whose members may; empty: that of the process
+     */
+    public record Socket(Path path, Optional<String> group) {}
+
+    /**
+     * The TCP door.
+     *
+     * @param address where to listen; port 0 takes a free one
+     * @param tls how this manager shows itself, and whose certificates it accepts; who shows none is not heard
+     */
+    public record Tcp(InetSocketAddress address, SSLContext tls) {}
+
+    private final Path socket;
+    private final Optional<String> group;
+    private final Optional<Tcp> tcp;
+    private final Server server;
+    private final InFlightRequests answers;
+    private final Optional<ServerConnector> tcpConnector;
+
+    /**
+     * A door that is not open yet.
+     *
+     * @param tcp the TCP door, if there shall be one
+     * @param timeout how long clients may take
+     * @param handlers asked in turn, each declines what is not its own
+     */
+    public HttpApiServer(Socket unixSocket, Optional<Tcp> tcp, HttpTimeouts timeout, List<Handler> handlers) {
+        socket = unixSocket.path();
+        group = unixSocket.group();
+        this.tcp = tcp;
+        QueuedThreadPool threads = new QueuedThreadPool(PLATFORM_THREADS);
+        threads.setName("http");
+        threads.setDaemon(true);
+        threads.setVirtualThreadsExecutor(
+                Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory()));
+        server = new Server(threads);
+        List<Handler> all = new ArrayList<>(handlers);
+        all.add(new NothingThere());
+        answers = new InFlightRequests(timeout.idle(), new OriginCheck(new Handler.Sequence(all)));
+        server.setHandler(answers);
+        UnixDomainServerConnector unix = new UnixDomainServerConnector(server, 1, 1, http());
+        unix.setAcceptQueueSize(MAX_BACKLOG);
+        server.addConnector(unix);
+        if (socket.toString().length() <= MAX_SOCKET_PATH) {
+            unix.setUnixDomainPath(socket);
+        }
+        tcpConnector = tcp.map(door -> {
+            ServerConnector connector = new ServerConnector(server, 1, 1, tls(door.tls()), http());
+            connector.setHost(door.address().getHostString());
+            connector.setPort(door.address().getPort());
+            connector.setAcceptQueueSize(MAX_BACKLOG);
+            server.addConnector(connector);
+            return connector;
+        });
+        server.addBean(new NetworkConnectionLimit(Limits.HTTP_CONNECTIONS, server));
+        HeaderReadTimeout slowHeads = new HeaderReadTimeout(timeout.head(), server.getScheduler());
+        server.addBean(slowHeads);
+        for (Connector connector : server.getConnectors()) {
+            AbstractConnector each = (AbstractConnector) connector;
+            each.addEventListener(slowHeads);
+            each.setIdleTimeout(timeout.idle().toMillis());
+            each.setShutdownIdleTimeout(KEEP_IDLE_TIMEOUTS);
+        }
+        server.setStopTimeout(0);
+    }
+
+    private static ConnectionFactory tls(SSLContext context) {
+        SslContextFactory.Server tls = new SslContextFactory.Server();
+        tls.setSslContext(context);
+        tls.setIncludeProtocols(NodeTls.PROTOCOL);
+        tls.setNeedClientAuth(true);
+        tls.setRenegotiationAllowed(false);
+        SslConnectionFactory factory = new SslConnectionFactory(tls, HttpVersion.HTTP_1_1.asString());
+        // It would hold host names against the certificate, in which there is only this manager's id.
+        factory.setEnsureSecureRequestCustomizer(false);
+        return factory;
+    }
+
+    private static ConnectionFactory http() {
+        HttpConfiguration configuration = new HttpConfiguration();
+        configuration.setSendServerVersion(false);
+        configuration.setSendDateHeader(false);
+        configuration.setRequestHeaderSize(Limits.HTTP_HEADER_BYTES);
+        configuration.setHttpCompliance(HttpCompliance.RFC7230);
+        return new HttpConnectionFactory(configuration);
+    }
+
+    /**
+     * Opens the door. A socket file that a dead process left is replaced.
+     *
+     * @throws IOException with one line that says what is in the way
+     */
+    public void start() throws IOException {
+        if (socket.toString().length() > MAX_SOCKET_PATH) {
+            throw new IOException("the path of the socket " + socket + " is longer than " + MAX_SOCKET_PATH
+                    + " characters: choose a shorter data folder");
+        }
+        Optional<GroupPrincipal> owners = group.isPresent() ? Optional.of(principal(group.get())) : Optional.empty();
+        clearStale();
+        try {
+            server.start();
+        } catch (Exception e) {
+            close();
+            throw new IOException(
+                    "can't listen on " + socket + tcp.map(door -> " and " + door.address()).orElse("") + ": "
+                            + e.getMessage(),
+                    e);
+        }
+        if (owners.isPresent()) {
+            Files.getFileAttributeView(socket, PosixFileAttributeView.class).setGroup(owners.get());
+        }
+        Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw----"));
+    }
+
+    private static GroupPrincipal principal(String group) throws IOException {
+        try {
+            return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByGroupName(group);
+        } catch (UserPrincipalNotFoundException e) {
+            throw new IOException("there is no group " + group + " for the socket: make it or name another", e);
+        }
+    }
+
+    private void clearStale() throws IOException {
+        if (!Files.exists(socket)) {
+            return;
+        }
+        try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            probe.connect(UnixDomainSocketAddress.of(socket));
+        } catch (IOException e) {
+            Files.deleteIfExists(socket);
+            return;
+        }
+        throw new IOException("another process serves " + socket + ": stop it or use another data folder");
+    }
+
+    /** The port of the TCP door. */
+    public int tcpPort() {
+        return tcpConnector.orElseThrow().getLocalPort();
+    }
+
+    /** Lets nobody in any more, gives requests under way that long to be answered, then closes. */
+    public void stop(Duration grace) throws InterruptedException {
+        try {
+            CompletableFuture<Void> closed = Graceful.shutdown(server);
+            answers.endOthers(server.getConnectors());
+            closed.get(grace.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            log.info("Not every HTTP request was answered within {} ms", grace.toMillis());
+        } catch (ExecutionException e) {
+            log.warn("HTTP requests that are under way are cut", e);
+        }
+        close();
+    }
+
+    /** Ends all connections and removes the socket file. */
+    @Override
+    public void close() {
+        boolean ours = server.isStarted();
+        try {
+            server.stop();
+            if (ours) {
+                Files.deleteIfExists(socket);
+            }
+        } catch (Exception e) {
+            throw new IllegalStateException("the HTTP door can't be closed", e);
+        }
+    }
+
+    /** What nobody else answers. */
+    private static final class NothingThere extends Handler.Abstract {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) {
+            JsonResponse.error(response, callback,
+                    Status.NOT_FOUND.withDescription("there is nothing at " + Request.getPathInContext(request)));
+            return true;
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package dev.mure.manager.api.http;
+
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.grpc.AccessControl;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Request;
+
+/** Who calls at the HTTP door: on the Unix socket an operator, as its permissions say; on TCP whom the client certificate names. */
+public final class HttpAuthentication implements ConnectBridge.Callers {
+
+    private final AccessControl access;
+
+    public HttpAuthentication(AccessControl access) {
+        this.access = access;
+    }
+
+    @Override
+    public Caller of(Request request) throws StatusException {
+        if (!(request.getConnectionMetaData().getLocalSocketAddress() instanceof InetSocketAddress)) {
+            return Caller.ON_THIS_MACHINE;
+        }
+        EndPoint.SslSessionData tls =
+                request.getConnectionMetaData().getConnection().getEndPoint().getSslSessionData();
+        X509Certificate[] chain = tls == null ? null : tls.peerCertificates();
+        if (chain == null || chain.length == 0) {
+            throw Status.UNAUTHENTICATED.withDescription("this needs a client certificate of this cluster")
+                    .asException();
+        }
+        return access.admit(chain[0]);
+    }
+}

@@ -1,0 +1,46 @@
+package dev.mure.manager.api.http;
+
+import dev.mure.manager.api.metrics.Metrics;
+import io.grpc.Status;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+
+/** {@code GET /metrics} and the pages below it: figures as Prometheus reads it. */
+public final class MetricsHandler extends Handler.Abstract {
+
+    /** Finds what a page shows; that may take a while. */
+    public interface Source {
+        Metrics get() throws InterruptedException;
+    }
+
+    private final String path;
+    private final Source metrics;
+
+    public MetricsHandler(String path, Source metrics) {
+        this.path = path;
+        this.metrics = metrics;
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) {
+        if (!ReadOnlyRequests.of(request, path)) {
+            return false;
+        }
+        try {
+            Metrics.Page page = metrics.get().page(request.getHeaders().get(HttpHeader.ACCEPT));
+            JsonResponse.send(response, callback, 200, page.contentType(), page.text().getBytes(StandardCharsets.UTF_8));
+        } catch (IOException e) {
+            JsonResponse.error(response, callback,
+                    Status.INTERNAL.withDescription("the metrics can't be written: " + e.getMessage()));
+        } catch (InterruptedException e) {
+            JsonResponse.error(response, callback, Status.UNAVAILABLE.withDescription("this manager is stopping"));
+            Thread.currentThread().interrupt();
+        }
+        return true;
+    }
+}

@@ -1,0 +1,49 @@
+package dev.mure.manager.api.http;
+
+import io.grpc.Status;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.Locale;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps web pages of others away from the TCP door: a browser that has an operator's certificate may be made to call it (forms,
+ * scripts), but it can't be made to lie about the page it shows. On the Unix socket nothing is checked.
+ */
+final class OriginCheck extends Handler.Wrapper {
+
+    /** Wraps the door's handlers. */
+    OriginCheck(Handler handler) {
+        super(handler);
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) throws Exception {
+        if (request.getConnectionMetaData().getLocalSocketAddress() instanceof InetSocketAddress
+                && isOfAnotherPage(request.getHeaders().get(HttpHeader.HOST),
+                        request.getHeaders().get(HttpHeader.ORIGIN))) {
+            JsonResponse.error(response, callback, Status.PERMISSION_DENIED
+                    .withDescription("requests of other web pages (Origin header) are not answered"));
+            return true;
+        }
+        return super.handle(request, response, callback);
+    }
+
+    private static boolean isOfAnotherPage(@Nullable String host, @Nullable String origin) {
+        return origin != null && (host == null || !authority(origin).equals(host.toLowerCase(Locale.ROOT)));
+    }
+
+    private static String authority(String origin) {
+        try {
+            String authority = URI.create(origin).getRawAuthority();
+            return authority == null ? "" : authority.toLowerCase(Locale.ROOT);
+        } catch (IllegalArgumentException e) {
+            return "";
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.mure.manager.api.http;
+
+import dev.mure.manager.state.limits.Limits;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Request;
+
+/** The body of a request, up to a limit. */
+final class RequestBody {
+
+    /** So much of a body that is too long is read and thrown away, for the client to be ready to hear the answer. */
+    private static final int MAX_DISCARDED_BYTES = 32 << 20;
+
+    private RequestBody() {}
+
+    /**
+     * Reads it.
+     *
+     * @param timeout after which the connection is cut
+     */
+    static byte[] read(Request request, Duration timeout) throws StatusException {
+        try (ConnectionTimeout _ = ConnectionTimeout.of(request, timeout); InputStream in = Content.Source.asInputStream(request)) {
+            byte[] body = in.readNBytes(Limits.BODY_BYTES + 1);
+            if (body.length > Limits.BODY_BYTES) {
+                discard(in);
+                throw Status.RESOURCE_EXHAUSTED
+                        .withDescription("the request body has more than " + Limits.BODY_BYTES + " bytes (2 MiB)")
+                        .asException();
+            }
+            return body;
+        } catch (IOException e) {
+            throw Status.CANCELLED.withDescription("the request body broke off").withCause(e).asException();
+        }
+    }
+
+    private static void discard(InputStream in) throws IOException {
+        byte[] buffer = new byte[1 << 16];
+        int left = MAX_DISCARDED_BYTES;
+        for (int read = 0; read >= 0 && left > 0; left -= read) {
+            read = in.read(buffer);
+        }
+    }
+
+    /** The one message of a body of enveloped messages. */
+    static byte[] onlyEnvelope(byte[] body) throws StatusException {
+        ByteBuffer in = ByteBuffer.wrap(body);
+        if (in.remaining() < StreamFrame.HEADER_BYTES) {
+            throw invalid("the request has no enveloped message");
+        }
+        byte flags = in.get();
+        int length = in.getInt();
+        if (flags != 0) {
+            throw Status.UNIMPLEMENTED.withDescription("compressed messages are not supported: use identity")
+                    .asException();
+        }
+        if (length != in.remaining()) {
+            throw invalid("the request must hold exactly one enveloped message");
+        }
+        byte[] message = new byte[length];
+        in.get(message);
+        return message;
+    }
+
+    private static StatusException invalid(String line) {
+        return Status.INVALID_ARGUMENT.withDescription(line).asException();
+    }
+}

@@ -1,0 +1,90 @@
+package dev.mure.manager.api.metrics;
+
+import dev.mure.manager.replication.raft.MemberRole;
+import dev.mure.manager.replication.raft.RaftStats;
+import dev.mure.manager.replication.raft.RaftMember;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.core.metrics.SummaryWithCallback;
+import io.prometheus.metrics.model.snapshots.Quantile;
+import io.prometheus.metrics.model.snapshots.Quantiles;
+import java.time.Duration;
+import java.util.Locale;
+
+/** What Raft is about, as one member sees it. */
+public final class RaftMetrics {
+
+    /** A follower answers several times in this time while it is alive. */
+    private static final Duration HEARD_LATELY = Duration.ofSeconds(1);
+
+    private final RaftMember member;
+    private final RaftStats measured;
+
+    private RaftMetrics(RaftMember member) {
+        this.member = member;
+        measured = member.figures();
+    }
+
+    /** Adds them. */
+    public static void add(Metrics metrics, RaftMember member) {
+        RaftMetrics raft = new RaftMetrics(member);
+        raft.addPosition(metrics);
+        raft.addElections(metrics);
+        raft.addLog(metrics);
+    }
+
+    private void addPosition(Metrics metrics) {
+        metrics.gauge("mure_raft_term", "Newest Raft term that this manager knows of.", member::currentTerm);
+        metrics.gauges("mure_raft_role", "What this manager is in Raft: 1 for the role that it has.", "role",
+                this::role);
+        metrics.gauge("mure_raft_commit_index", "Log index up to which this manager knows the log to be committed.",
+                member::commitIndex);
+        metrics.gauge("mure_raft_applied_index", "Log index of the last entry that this manager has applied.",
+                () -> member.feed().logIndex());
+        metrics.gauge("mure_raft_last_index", "Log index of the newest entry that this manager has, committed or not.",
+                member::lastIndex);
+        metrics.gauge("mure_raft_apply_lag_entries", "Committed log entries that this manager has not applied yet.",
+                () -> Math.max(0, member.commitIndex() - member.feed().logIndex()));
+        metrics.gauges("mure_raft_follower_lag_entries",
+                "Committed log entries that another member is not known to have; told by the leader only.", "peer",
+                to -> member.lag().forEach((peer, lag) -> {
+                    if (!peer.equals(member.peerId())) {
+                        to.call(lag, peer);
+                    }
+                }));
+        metrics.gauge("mure_raft_voters", "Members that vote.", () -> member.voters().size());
+        metrics.gauge("mure_raft_voters_answering",
+                "Voters that answer the leader, the leader included; 0 where this manager does not lead.",
+                () -> member.reachableVoters(HEARD_LATELY).size());
+    }
+
+    private void role(GaugeWithCallback.Callback to) {
+        MemberRole present = member.role();
+        for (MemberRole role : MemberRole.values()) {
+            to.call(role == present ? 1 : 0, role.name().toLowerCase(Locale.ROOT));
+        }
+    }
+
+    private void addElections(Metrics metrics) {
+        metrics.counter("mure_raft_elections_total", "Elections in which this manager stood, won or not.",
+                measured::elections);
+        metrics.counter("mure_raft_election_timeouts_total",
+                "Elections in which this manager stood and too few answered in time.", measured::electionTimeouts);
+        metrics.counter("mure_raft_leader_changes_total",
+                "Times that this manager came to know of a leader, itself included.", member::leadersFound);
+    }
+
+    private void addLog(Metrics metrics) {
+        metrics.summary("mure_raft_log_sync_seconds",
+                "Time that it took to force the log to disk (fsync): quantiles of the last minutes.",
+                to -> tell(measured.logSync(), to));
+        metrics.summary("mure_raft_log_append_seconds",
+                "Time from handing an entry to this manager's log until it is on its disk: quantiles of the last minutes.",
+                to -> tell(measured.logAppend(), to));
+    }
+
+    /** Ratis keeps no sum. */
+    private static void tell(RaftStats.Durations durations, SummaryWithCallback.Callback to) {
+        to.call(durations.count(), Double.NaN, Quantiles.of(new Quantile(0.5, durations.median()),
+                new Quantile(0.99, durations.p99()), new Quantile(1, durations.longest())));
+    }
+}

@@ -1,0 +1,22 @@
+package dev.mure.manager.api.metrics;
+
+import dev.mure.manager.api.dispatcher.Dispatcher;
+
+/** The agents that one manager serves. */
+public final class SessionMetrics {
+
+    private SessionMetrics() {}
+
+    /** Adds them. */
+    public static void add(Metrics metrics, Dispatcher dispatcher) {
+        metrics.gauge("mure_agent_sessions", "Agents that have a session with this manager.",
+                dispatcher::sessionCount);
+        metrics.gauge("mure_agent_streams", "Streams of agents that are open, with or without a session.",
+                dispatcher::streamCount);
+        metrics.counter("mure_agent_sessions_opened_total", "Sessions that agents opened with this manager.",
+                dispatcher::openedSessions);
+        metrics.gauge("mure_agent_reports_waiting",
+                "Sessions of which something was reported that the leader has not committed yet.",
+                dispatcher::reportsWaiting);
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mure.manager.api.metrics;
+
+import dev.mure.v1.GetUsageResponse;
+import dev.mure.v1.NodeUsage;
+import dev.mure.v1.ServiceUsage;
+import dev.mure.v1.TaskUsage;
+import dev.mure.v1.UnmeasuredNode;
+import dev.mure.v1.Usage;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+
+/** What tasks use. It is of the whole cluster and makes nodes work, so it is not among what a manager measures of itself. */
+public final class UsageMetrics {
+
+    private static final double NANOS = 1e9;
+    private static final List<String> TASK_LABELS = List.of("service", "task", "task_id", "node");
+
+    private UsageMetrics() {}
+
+    /** By service and by node. */
+    public static Metrics ofSums(GetUsageResponse usage) {
+        Metrics metrics = new Metrics();
+        sums(metrics, "service", usage.getServicesList(), ServiceUsage::getServiceName, ServiceUsage::getUsage);
+        sums(metrics, "node", usage.getNodesList(), NodeUsage::getNodeName, NodeUsage::getUsage);
+        byName(metrics, "mure_node_unmeasured_tasks", "Tasks that are in no sum, since their node did not tell.",
+                "node", usage.getUnmeasuredList(), UnmeasuredNode::getNodeName, UnmeasuredNode::getTasks);
+        return metrics;
+    }
+
+    /** Each by itself. */
+    public static Metrics ofTasks(List<TaskUsage> tasks) {
+        Metrics metrics = new Metrics();
+        metrics.gauges("mure_task_memory_bytes", "Memory that a task uses.", TASK_LABELS,
+                to -> tasks.forEach(task -> to.call((double) task.getUsage().getMemoryBytes(), labels(task))));
+        metrics.counters("mure_task_cpu_seconds_total", "Processor time of a task since it started.", TASK_LABELS,
+                to -> tasks.forEach(task -> to.call(task.getCpuNanos() / NANOS, labels(task))));
+        return metrics;
+    }
+
+    private static String[] labels(TaskUsage task) {
+        return new String[]{task.getServiceName(), task.getTaskName(), task.getTaskId(), task.getNodeName()};
+    }
+
+    private static <T> void sums(Metrics metrics, String kind, List<T> all, Function<T, String> name,
+            Function<T, Usage> usage) {
+        byName(metrics, "mure_" + kind + "_memory_bytes", "Memory that the tasks of a " + kind + " use.", kind, all,
+                name, each -> (double) usage.apply(each).getMemoryBytes());
+        byName(metrics, "mure_" + kind + "_cpu_cores", "Cores that the tasks of a " + kind + " keep busy.", kind, all,
+                name, each -> usage.apply(each).getNanoCpus() / NANOS);
+    }
+
+    /** A service that is being removed shares its name with its successor, and so may nodes. */
+    private static <T> void byName(Metrics metrics, String metric, String help, String label, List<T> all,
+            Function<T, String> name, ToDoubleFunction<T> value) {
+        metrics.gauges(metric, help, label,
+                to -> all.stream().collect(Collectors.groupingBy(name, Collectors.summingDouble(value)))
+                        .forEach((each, sum) -> to.call(sum, each)));
+    }
+}

@@ -1,0 +1,46 @@
+package dev.mure.manager.api.peer;
+
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.forwarding.ManagerChannels;
+import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AskAgentRequest;
+import dev.mure.v1.Node;
+import dev.mure.v1.PeerGrpc;
+import dev.mure.v1.Session;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/** Asks agents through the managers that hold their sessions. */
+public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries here, ManagerChannels channels)
+        implements
+            AgentQueries {
+
+    @Override
+    public AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
+            throws StatusException, InterruptedException {
+        String managerId = state.current().node(nodeId).map(Node::getSession).map(Session::getManagerId).orElse("");
+        if (managerId.equals(selfId)) {
+            return here.ask(nodeId, question, timeout);
+        }
+        String address = state.current().node(managerId).map(node -> node.getManager().getGrpcAddress()).orElse("");
+        if (address.isEmpty()) {
+            throw Status.UNAVAILABLE.withDescription("the agent of node " + nodeId + " has no session").asException();
+        }
+        try {
+            return PeerGrpc.newBlockingStub(channels.to(address))
+                    .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                    .askAgent(AskAgentRequest.newBuilder().setNodeId(nodeId).setQuestion(question).build())
+                    .getAnswer();
+        } catch (StatusRuntimeException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("asking node " + nodeId);
+            }
+            throw e.getStatus().asException();
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package dev.mure.manager.api.peer;
+
+import dev.mure.manager.planning.network.NodeContainers;
+import dev.mure.manager.planning.storage.PredecessorNodes;
+import dev.mure.manager.planning.storage.VolumeDeletions;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.CondemnTask;
+import dev.mure.v1.LoseSession;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeObservations;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.ObserveTask;
+import dev.mure.v1.OpenSession;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.ReportRequest;
+import dev.mure.v1.ReportResponse;
+import dev.mure.v1.Session;
+import dev.mure.v1.SessionLost;
+import dev.mure.v1.SessionOpened;
+import dev.mure.v1.SetNodeState;
+import dev.mure.v1.TaskObservation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What a manager saw of its agents, as changes. Harmless when repeated: what the state already says makes no mutation, and the
+ * guards of the others see to what changes meanwhile. Openings come first, so that what the same report observed in them counts.
+ */
+public record AgentReport(ReportRequest report) implements Decision<ReportResponse> {
+
+    @Override
+    public DecisionResult<ReportResponse> decide(ClusterState pending, long nowMillis) {
+        List<Mutation> mutations = new ArrayList<>();
+        Map<String, String> openedHere = new HashMap<>();
+        for (SessionOpened opened : report.getOpenedList()) {
+            open(pending, opened, mutations);
+            openedHere.put(opened.getNodeId(), opened.getSessionId());
+        }
+        for (NodeObservations seen : report.getObservedList()) {
+            if (seen.getSessionId().equals(sessionOf(pending, seen.getNodeId(), openedHere))) {
+                observe(pending, seen, mutations);
+                if (seen.hasContainers()) {
+                    NodeContainers.update(pending, seen.getNodeId(), seen.getContainers()).ifPresent(mutations::add);
+                }
+                noteTrouble(pending, seen, openedHere.containsKey(seen.getNodeId()), mutations);
+            }
+        }
+        mutations.addAll(VolumeDeletions.noted(pending, report.getObservedList()
+                .stream()
+                .filter(seen -> seen.getSessionId().equals(sessionOf(pending, seen.getNodeId(), openedHere)))
+                .toList()));
+        for (SessionLost lost : report.getLostList()) {
+            if (lost.getSessionId().equals(sessionOf(pending, lost.getNodeId(), openedHere))
+                    && !alreadyLost(pending, lost)) {
+                mutations.add(Mutation.newBuilder()
+                        .setLoseSession(
+                                LoseSession.newBuilder()
+                                        .setNodeId(lost.getNodeId())
+                                        .setSessionId(lost.getSessionId())
+                                        .setEndedByAgent(lost.getEndedByAgent()))
+                        .build());
+            }
+        }
+        long index = pending.index() + (mutations.isEmpty() ? 0 : 1);
+        return new DecisionResult<>(mutations, Optional.empty(), ReportResponse.newBuilder().setIndex(index).build());
+    }
+
+    private void open(ClusterState pending, SessionOpened opened, List<Mutation> mutations) {
+        if (pending.nodeRemoved(opened.getNodeId())) {
+            return;
+        }
+        Optional<Node> known = pending.node(opened.getNodeId());
+        String name = opened.getNodeName().isEmpty()
+                ? known.map(Node::getName).orElse(opened.getDescription().getHostname())
+                : opened.getNodeName();
+        if (known.isEmpty() || !known.get().getName().equals(name)) {
+            mutations.add(Mutation.newBuilder()
+                    .setPutNode(PutNode.newBuilder()
+                            .setId(opened.getNodeId())
+                            .setName(name)
+                            .setAvailability(known.map(Node::getAvailability).orElse(Node.Availability.ACTIVE))
+                            .addAllLabels(known.map(Node::getLabelsList).orElse(List.of())))
+                    .build());
+        }
+        if (!isHeld(known, opened.getSessionId())) {
+            mutations.add(Mutation.newBuilder()
+                    .setOpenSession(OpenSession.newBuilder()
+                            .setNodeId(opened.getNodeId())
+                            .setSessionId(opened.getSessionId())
+                            .setManagerId(report.getManagerId())
+                            .setDescription(opened.getDescription()))
+                    .build());
+        }
+        mutations.addAll(PredecessorNodes.replaced(pending, opened.getNodeId(), opened.getNeighboursList(),
+                opened.getVolumesList()));
+        for (String taskId : opened.getUnknownTaskIdsList()) {
+            if (pending.task(taskId).isEmpty()) {
+                mutations.add(Mutation.newBuilder()
+                        .setCondemnTask(CondemnTask.newBuilder().setTaskId(taskId).setNodeId(opened.getNodeId()))
+                        .build());
+            }
+        }
+    }
+
+    private static void observe(ClusterState pending, NodeObservations seen, List<Mutation> mutations) {
+        for (TaskObservation observation : seen.getObservationsList()) {
+            boolean news = pending.task(observation.getTaskId())
+                    .filter(task -> task.getNodeId().equals(seen.getNodeId()))
+                    .filter(task -> TaskStates.isNews(task.getStatus(), observation.getStatus()))
+                    .isPresent();
+            if (news) {
+                mutations.add(Mutation.newBuilder()
+                        .setObserveTask(ObserveTask.newBuilder()
+                                .setTaskId(observation.getTaskId())
+                                .setNodeId(seen.getNodeId())
+                                .setSessionId(seen.getSessionId())
+                                .setStatus(observation.getStatus()))
+                        .build());
+            }
+        }
+    }
+
+    /** @param opened by the same report, which makes the node ready */
+    private static void noteTrouble(ClusterState pending, NodeObservations seen, boolean opened,
+            List<Mutation> mutations) {
+        boolean news = seen.hasTrouble() && (opened || pending.node(seen.getNodeId())
+                .filter(node -> node.getState() == NodeState.NODE_STATE_READY
+                        && !node.getMessage().equals(seen.getTrouble()))
+                .isPresent());
+        if (news) {
+            mutations.add(Mutation.newBuilder()
+                    .setSetNodeState(SetNodeState.newBuilder()
+                            .setNodeId(seen.getNodeId())
+                            .setState(NodeState.NODE_STATE_READY)
+                            .setMessage(seen.getTrouble()))
+                    .build());
+        }
+    }
+
+    private static String sessionOf(ClusterState pending, String nodeId, Map<String, String> openedHere) {
+        return Optional.ofNullable(openedHere.get(nodeId))
+                .or(() -> pending.node(nodeId).map(Node::getSession).map(Session::getId))
+                .orElse("");
+    }
+
+    private static boolean isHeld(Optional<Node> node, String sessionId) {
+        return node.map(Node::getSession)
+                .filter(session -> session.getId().equals(sessionId) && session.getLostClockMillis() == 0)
+                .isPresent();
+    }
+
+    private static boolean alreadyLost(ClusterState pending, SessionLost lost) {
+        return pending.node(lost.getNodeId())
+                .map(Node::getSession)
+                .filter(session -> session.getId().equals(lost.getSessionId()) && session.getLostClockMillis() != 0)
+                .isPresent();
+    }
+}

@@ -1,0 +1,60 @@
+package dev.mure.manager.api.peer;
+
+import dev.mure.manager.api.common.AgentReporter;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.forwarding.LeaderClient;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.RouteAcks;
+import dev.mure.v1.PeerGrpc;
+import dev.mure.v1.ReportRequest;
+import dev.mure.v1.ReportResponse;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.time.Duration;
+
+/** Reports to this manager's own leader loop while it leads, else to the leader over gRPC. */
+public final class LeaderReporter implements AgentReporter {
+
+    private final Decisions decisions;
+    private final LeaderClient leader;
+    private final RouteAcks routes;
+
+    /** @param routes where a leader remembers what nodes confirm */
+    public LeaderReporter(Decisions decisions, LeaderClient leader, RouteAcks routes) {
+        this.decisions = decisions;
+        this.leader = leader;
+        this.routes = routes;
+    }
+
+    @Override
+    public ReportResponse report(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
+        return decisions.leading() ? here(request, timeout) : there(request, timeout);
+    }
+
+    private ReportResponse here(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
+        routes.note(request);
+        try {
+            return decisions.commit(new AgentReport(request), timeout);
+        } catch (RejectedException e) {
+            throw Statuses.of(e).getStatus().asException();
+        } catch (NotLeadingException e) {
+            throw Statuses.of(e).getStatus().asException();
+        } catch (OutcomeUnknownException e) {
+            throw Statuses.of(e).getStatus().asException();
+        }
+    }
+
+    private ReportResponse there(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
+        return switch (leader.ask(PeerGrpc.getReportMethod(), request, timeout)) {
+            case LeaderClient.Outcome.Answered<ReportResponse>(ReportResponse answer) -> answer;
+            case LeaderClient.Outcome.Failed<ReportResponse>(Status status, Metadata trailers) ->
+                    throw status.asException(trailers);
+            case LeaderClient.Outcome.NotTaken<ReportResponse>(String why) ->
+                    throw Status.UNAVAILABLE.withDescription("no leader: " + why).asException();
+        };
+    }
+}

@@ -1,0 +1,230 @@
+package dev.mure.manager.api.peer;
+
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.UnaryHandler;
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.Membership;
+import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.control.node.Demotion;
+import dev.mure.manager.api.control.trust.EncryptionKeys;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.api.forwarding.ReadIndex;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.RouteAcks;
+import dev.mure.manager.replication.encryption.KeyRing;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.Deadline;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.AdmitManagerRequest;
+import dev.mure.v1.AdmitManagerResponse;
+import dev.mure.v1.AskAgentRequest;
+import dev.mure.v1.AskAgentResponse;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.DescribeClusterRequest;
+import dev.mure.v1.DescribeClusterResponse;
+import dev.mure.v1.GetDataKeysRequest;
+import dev.mure.v1.GetDataKeysResponse;
+import dev.mure.v1.GetReadIndexRequest;
+import dev.mure.v1.GetReadIndexResponse;
+import dev.mure.v1.GetTermRequest;
+import dev.mure.v1.GetTermResponse;
+import dev.mure.v1.ManagerRole;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.PeerGrpc;
+import dev.mure.v1.ReleaseManagerRequest;
+import dev.mure.v1.ReleaseManagerResponse;
+import dev.mure.v1.ReportRequest;
+import dev.mure.v1.ReportResponse;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** What managers ask of each other. Behind {@link LeaderForwarding} the leader's methods reach this class only where it leads. */
+public final class PeerService extends PeerGrpc.PeerImplBase {
+
+    private final Decisions decisions;
+    private final AppliedState state;
+    private final ReadIndex readIndex;
+    private final Membership membership;
+    private final Supplier<KeyRing> keys;
+    private final AgentQueries agents;
+    private final RouteAcks routes;
+
+    /**
+     * The service of one manager.
+     *
+     * @param keys the data keys that it has
+     * @param agents those whose sessions it holds
+     * @param routes where a leader remembers what nodes confirm
+     */
+    public PeerService(Decisions decisions, AppliedState state, ReadIndex readIndex, Membership membership,
+            Supplier<KeyRing> keys, AgentQueries agents, RouteAcks routes) {
+        this.decisions = decisions;
+        this.state = state;
+        this.readIndex = readIndex;
+        this.membership = membership;
+        this.keys = keys;
+        this.agents = agents;
+        this.routes = routes;
+    }
+
+    @Override
+    public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> out) {
+        UnaryHandler.answer(out, () -> DescribeClusterResponse.newBuilder()
+                .setClusterId(cluster().getId())
+                .setRaftGroupId(membership.groupId())
+                .build());
+    }
+
+    @Override
+    public void getDataKeys(GetDataKeysRequest request, StreamObserver<GetDataKeysResponse> out) {
+        UnaryHandler.answer(out, () -> {
+            requireOurs(request.getClusterId(), "join");
+            ClusterState now = state.current();
+            return GetDataKeysResponse.newBuilder()
+                    .setRing(keys.get().message())
+                    .setUnlockKey(EncryptionKeys.cluster(now).getEncryption().getUnlockKey())
+                    .setIndex(now.index())
+                    .build();
+        });
+    }
+
+    @Override
+    public void admitManager(AdmitManagerRequest request, StreamObserver<AdmitManagerResponse> out) {
+        UnaryHandler.answer(out, () -> {
+            check(request);
+            membership.admit(request, LeaderForwarding.timeLeft());
+            return AdmitManagerResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void releaseManager(ReleaseManagerRequest request, StreamObserver<ReleaseManagerResponse> out) {
+        UnaryHandler.answer(out, () -> {
+            requireOurs(request.getClusterId(), "leave");
+            requireSelf(request.getNodeId());
+            RequestChecks.require(!request.getRaftPeerId().isEmpty(),
+                    "a manager that leaves must name its raft peer id");
+            Deadline end = Deadline.in(LeaderForwarding.timeLeft());
+            membership.release(request.getRaftPeerId(), LeaderForwarding.timeLeft());
+            boolean _ = decisions.commit(unlist(request), end.left());
+            return ReleaseManagerResponse.getDefaultInstance();
+        });
+    }
+
+    /** A node that never had an agent is nothing any more; the agent of another one leaves as well. */
+    private static Decision<Boolean> unlist(ReleaseManagerRequest request) {
+        return (pending, now) -> {
+            Optional<Node> leaving = pending.node(request.getNodeId())
+                    .filter(node -> node.getManager().getRaftPeerId().equals(request.getRaftPeerId()));
+            if (leaving.isEmpty()) {
+                return DecisionResult.unchanged(false);
+            }
+            List<Mutation> mutations = new ArrayList<>();
+            if (leaving.get().hasSession()) {
+                mutations.addAll(Demotion.of(leaving.get()));
+                mutations.add(Mutation.newBuilder().setLeaveNode(request.getNodeId()).build());
+            } else {
+                mutations.add(Mutation.newBuilder().setForgetNode(request.getNodeId()).build());
+            }
+            pending.cluster()
+                    .map(cluster -> Demotion.revoking(cluster, leaving.get(), now))
+                    .ifPresent(cluster -> mutations.add(Mutation.newBuilder().setPutCluster(cluster).build()));
+            return new DecisionResult<>(mutations, Optional.empty(), true);
+        };
+    }
+
+    @Override
+    public void getReadIndex(GetReadIndexRequest request, StreamObserver<GetReadIndexResponse> out) {
+        UnaryHandler.answer(out, () -> GetReadIndexResponse.newBuilder()
+                .setIndex(readIndex.confirm(LeaderForwarding.timeLeft()))
+                .build());
+    }
+
+    @Override
+    public void getTerm(GetTermRequest request, StreamObserver<GetTermResponse> out) {
+        UnaryHandler.answer(out, () -> GetTermResponse.newBuilder()
+                .setTerm(membership.term())
+                .setRaftPeerId(membership.peerId())
+                .setFeatureLevel(FeatureLevel.OWN)
+                .build());
+    }
+
+    @Override
+    public void report(ReportRequest request, StreamObserver<ReportResponse> out) {
+        UnaryHandler.answer(out, () -> {
+            requireSelf(request.getManagerId());
+            routes.note(request);
+            return decisions.commit(new AgentReport(request), LeaderForwarding.timeLeft());
+        });
+    }
+
+    @Override
+    public void askAgent(AskAgentRequest request, StreamObserver<AskAgentResponse> out) {
+        UnaryHandler.answer(out, () -> AskAgentResponse.newBuilder()
+                .setAnswer(agents.ask(request.getNodeId(), request.getQuestion(), LeaderForwarding.timeLeft()))
+                .build());
+    }
+
+    private Cluster cluster() throws RejectedException {
+        return state.current()
+                .cluster()
+                .orElseThrow(
+                        () -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet"));
+    }
+
+    private static void requireSelf(String nodeId) throws RejectedException {
+        RequestChecks.require(Caller.current().isNode(nodeId),
+                "a manager speaks for itself only, not for " + SpecValidation.quoted(nodeId));
+    }
+
+    private void requireOurs(String wanted, String verb) throws RejectedException {
+        String clusterId = cluster().getId();
+        if (!wanted.equals(clusterId)) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the manager wants to " + verb + " cluster "
+                    + SpecValidation.quoted(wanted) + ", this is cluster " + clusterId);
+        }
+    }
+
+    private void check(AdmitManagerRequest request) throws RejectedException {
+        requireOurs(request.getClusterId(), "join");
+        ManagerRole role = request.getRole();
+        RequestChecks.require(!request.getNodeId().isEmpty() && !role.getRaftPeerId().isEmpty()
+                && !role.getRaftAddress().isEmpty() && !role.getGrpcAddress().isEmpty(),
+                "a manager that joins must name its node id, raft peer id, raft address and gRPC address");
+        requireSelf(request.getNodeId());
+        // One that votes is stopped by its log, and released builds hang when they are stopped by both: it asks again until then.
+        requireUpToDate(state.current(), request, membership.votes(role.getRaftPeerId())
+                ? RejectedException.Kind.FAILED_PRECONDITION
+                : RejectedException.Kind.INVALID);
+        RequestChecks.require(
+                !state.current().isWorker(request.getNodeId()),
+                "node " + request.getNodeId() + " is a worker: promote it with 'mure node promote "
+                        + request.getNodeId()
+                        + "', or join with a manager's join token");
+        int newest = cluster().getEncryption().getDataKeyId();
+        if (request.getDataKeyId() < newest && !membership.votes(role.getRaftPeerId())) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the manager has the data keys up to "
+                    + request.getDataKeyId() + ", the cluster is at " + newest + ": it has to get them first");
+        }
+    }
+
+    /** Refuses a manager that could not read the log: as a voter it would be missed at each vote. */
+    public static void requireUpToDate(ClusterState state, AdmitManagerRequest request, RejectedException.Kind kind)
+            throws RejectedException {
+        int known = FeatureLevel.of(request.getRole().getFeatureLevel());
+        if (known < state.featureLevel()) {
+            throw new RejectedException(kind, "manager " + request.getNodeName() + " has feature level " + known
+                    + ", the cluster uses level " + state.featureLevel()
+                    + ": install the version that the other managers run");
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package dev.mure.manager.api.streams;
+
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.StreamThread;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentStreamMessage;
+import dev.mure.v1.Node;
+import dev.mure.v1.OpenStream;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskInput;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Streams to tasks. An agent is asked for one over its session, wherever that is held, and calls this manager, so that nothing else stands
+ * between it and the client.
+ */
+public final class AgentStreams {
+
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
+
+    private final String selfId;
+    private final AppliedState state;
+    private final AgentQueries agents;
+    private final IdSource ids;
+    private final Map<String, Expected> expected = new ConcurrentHashMap<>();
+
+    private record Expected(String nodeId, CompletableFuture<BlockingCall<AgentStreamMessage, TaskInput>> call) {}
+
+    /** @param selfId node id of this manager */
+    public AgentStreams(String selfId, AppliedState state, AgentQueries agents, IdSource ids) {
+        this.selfId = selfId;
+        this.state = state;
+        this.agents = agents;
+        this.ids = ids;
+    }
+
+    /**
+     * Opens a stream to a task.
+     *
+     * @param wanted what to do with it; the rest is filled in here
+     * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED if its agent can't be reached, FAILED_PRECONDITION if it refuses
+     */
+    BlockingCall<AgentStreamMessage, TaskInput> open(Task task, OpenStream.Builder wanted)
+            throws StatusException, InterruptedException {
+        String id = ids.next();
+        Expected call = new Expected(task.getNodeId(), new CompletableFuture<>());
+        expected.put(id, call);
+        try {
+            AgentAnswer answer = agents.ask(task.getNodeId(), AgentQuestion.newBuilder()
+                    .setOpenStream(wanted.setStreamId(id).setTaskId(task.getId()).setManagerAddress(ownAddress()))
+                    .build(), ANSWER_WITHIN);
+            if (!answer.getError().isEmpty()) {
+                throw Status.FAILED_PRECONDITION.withDescription(answer.getError()).asException();
+            }
+            return call.call.get(ANSWER_WITHIN.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw Status.UNAVAILABLE
+                    .withDescription("node " + task.getNodeId() + " does not reach this manager at " + ownAddress())
+                    .withCause(e)
+                    .asException();
+        } catch (ExecutionException e) {
+            throw Status.fromThrowable(e).asException();
+        } finally {
+            expected.remove(id);
+            // One that comes too late is ended.
+            call.call.cancel(false);
+        }
+    }
+
+    private String ownAddress() {
+        return state.current().node(selfId).map(Node::getManager).map(role -> role.getGrpcAddress()).orElse("");
+    }
+
+    /** An agent calls. Which stream it brings it says first; only the node that was asked may. */
+    public StreamObserver<AgentStreamMessage> arrived(StreamObserver<TaskInput> out) {
+        BlockingCall<AgentStreamMessage, TaskInput> call = BlockingCall.over(out);
+        Caller caller = Caller.current();
+        StreamThread.start("agent-stream", () -> {
+            try {
+                String id = call.read(ANSWER_WITHIN).map(AgentStreamMessage::getStreamId).orElse("");
+                Expected waiting = expected.get(id);
+                if (waiting == null || !caller.isNode(waiting.nodeId) || !waiting.call.complete(call)) {
+                    call.fail(Status.NOT_FOUND.withDescription("nobody waits for this stream").asException());
+                }
+            } catch (StatusException e) {
+                call.fail(e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+        return call;
+    }
+}

@@ -1,0 +1,136 @@
+package dev.mure.manager.api.streams;
+
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.common.StreamThread;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.AgentStreamMessage;
+import dev.mure.v1.ExecRequest;
+import dev.mure.v1.ForwardRequest;
+import dev.mure.v1.OpenStream;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Brings admins into running tasks: to a command that runs there, or to a port. Who did it is in the log. */
+public final class TaskCommands {
+
+    private static final Logger log = LoggerFactory.getLogger(TaskCommands.class);
+    private static final Duration FIRST_REQUEST = Duration.ofSeconds(10);
+
+    private final AgentStreams agents;
+    private final RunningTasks tasks;
+
+    /** Finds what a user means. */
+    @FunctionalInterface
+    public interface RunningTasks {
+
+        /** The task of that id, or one of the service of that name. */
+        Task find(String target) throws RejectedException;
+    }
+
+    public TaskCommands(AgentStreams agents, RunningTasks tasks) {
+        this.agents = agents;
+        this.tasks = tasks;
+    }
+
+    /** Runs a command. */
+    public StreamObserver<ExecRequest> exec(StreamObserver<TaskOutput> out) {
+        return serve(out, "exec", ExecRequest::getInput, first -> {
+            if (!first.hasStart() || first.getStart().getCommand().getCommandCount() == 0) {
+                return Optional.empty();
+            }
+            return Optional.of(new Wish(first.getStart().getTarget(),
+                    // Arguments may hold a password.
+                    "runs " + first.getStart().getCommand().getCommand(0),
+                    OpenStream.newBuilder().setCommand(first.getStart().getCommand())));
+        });
+    }
+
+    /** Connects to a port. */
+    public StreamObserver<ForwardRequest> forward(StreamObserver<TaskOutput> out) {
+        return serve(out, "forward", ForwardRequest::getInput, first -> first.hasStart()
+                ? Optional.of(new Wish(first.getStart().getTarget(), "connects to port " + first.getStart().getPort(),
+                        OpenStream.newBuilder().setPort(first.getStart().getPort())))
+                : Optional.empty());
+    }
+
+    /**
+     * What the first request asks for.
+     *
+     * @param words for the log
+     */
+    private record Wish(String target, String words, OpenStream.Builder stream) {}
+
+    private <Q> StreamObserver<Q> serve(StreamObserver<TaskOutput> out, String name, Function<Q, TaskInput> input,
+            Function<Q, Optional<Wish>> wish) {
+        BlockingCall<Q, TaskOutput> client = BlockingCall.over(out);
+        Caller caller = Caller.current();
+        StreamThread.start(name, () -> {
+            try {
+                Wish wanted = client.read(FIRST_REQUEST)
+                        .flatMap(wish)
+                        .orElseThrow(() -> Status.INVALID_ARGUMENT
+                                .withDescription("the first request has to say what is wanted")
+                                .asException());
+                Task task = tasks.find(wanted.target);
+                log.info("{} {} in task {} of {}", caller.words(), wanted.words, task.getId(), wanted.target);
+                relay(client, input, agents.open(task, wanted.stream));
+                client.complete();
+                log.info("{} is done in task {}", caller.words(), task.getId());
+            } catch (RejectedException e) {
+                client.fail(Statuses.of(e));
+            } catch (StatusException e) {
+                client.fail(e);
+            } catch (InterruptedException e) {
+                client.fail(Statuses.interrupted());
+            }
+        });
+        return client;
+    }
+
+    private static <Q> void relay(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
+            BlockingCall<AgentStreamMessage, TaskInput> agent) throws StatusException, InterruptedException {
+        Thread inputs = Thread.ofVirtual().name("task-input").start(() -> passInput(client, input, agent));
+        try {
+            for (Optional<AgentStreamMessage> next = agent.read(); next.isPresent(); next = agent.read()) {
+                TaskOutput output = next.get().getOutput();
+                if (output.hasTrouble()) {
+                    throw Status.FAILED_PRECONDITION.withDescription(output.getTrouble()).asException();
+                }
+                client.write(output);
+                if (output.hasExitCode()) {
+                    break;
+                }
+            }
+            agent.complete();
+        } catch (StatusException e) {
+            agent.fail(e);
+            throw e;
+        } finally {
+            inputs.interrupt();
+        }
+    }
+
+    private static <Q> void passInput(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
+            BlockingCall<AgentStreamMessage, TaskInput> agent) {
+        try {
+            for (Optional<Q> next = client.read(); next.isPresent(); next = client.read()) {
+                agent.write(input.apply(next.get()));
+            }
+        } catch (StatusException e) {
+            // The client has gone, and what it began ends with it.
+            agent.fail(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,5 +1,0 @@
-/** What happened in the cluster, for whoever wants to know. */
-@NullMarked
-package dev.mure.manager.doors.control.event;
-
-import org.jspecify.annotations.NullMarked;

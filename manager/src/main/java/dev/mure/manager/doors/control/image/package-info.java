@@ -1,5 +1,0 @@
-/** Reads the platforms and volumes that images declare, and checks specs against them. */
-@NullMarked
-package dev.mure.manager.doors.control.image;
-
-import org.jspecify.annotations.NullMarked;

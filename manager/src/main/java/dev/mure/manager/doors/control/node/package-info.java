@@ -1,5 +1,0 @@
-/** Nodes, and how managers among them leave. */
-@NullMarked
-package dev.mure.manager.doors.control.node;
-
-import org.jspecify.annotations.NullMarked;

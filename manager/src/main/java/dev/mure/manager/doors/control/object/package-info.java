@@ -1,5 +1,0 @@
-/** What services refer to: secrets, configs, networks and volumes. */
-@NullMarked
-package dev.mure.manager.doors.control.object;
-
-import org.jspecify.annotations.NullMarked;

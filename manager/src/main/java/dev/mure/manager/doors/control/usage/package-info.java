@@ -1,5 +1,0 @@
-/** What tasks really use: asked of their nodes for whoever wants to know, and kept nowhere. */
-@NullMarked
-package dev.mure.manager.doors.control.usage;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Docker's API of a swarm, in front of the Control API: same callers, limits and log. No HTTP server in here. */
-@NullMarked
-package dev.mure.manager.doors.docker;
-
-import org.jspecify.annotations.NullMarked;

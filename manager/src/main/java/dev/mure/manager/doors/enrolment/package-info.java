@@ -1,5 +1,0 @@
-/** How nodes get certificates, and hear which ones they are to have. */
-@NullMarked
-package dev.mure.manager.doors.enrolment;
-
-import org.jspecify.annotations.NullMarked;

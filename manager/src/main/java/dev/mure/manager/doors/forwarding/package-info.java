@@ -1,5 +1,0 @@
-/** How a manager that does not lead gets an answer from the one that does. */
-@NullMarked
-package dev.mure.manager.doors.forwarding;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The gRPC door: who comes in, what each may call, and what is written down of it. */
-@NullMarked
-package dev.mure.manager.doors.grpc;
-
-import org.jspecify.annotations.NullMarked;

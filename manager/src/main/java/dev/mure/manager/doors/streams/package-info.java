@@ -1,5 +1,0 @@
-/** What people do with running tasks: from a client, through this manager, to the agent that has the task. */
-@NullMarked
-package dev.mure.manager.doors.streams;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** How a manager gets into a cluster: what it asks the others, and how long it waits for that. */
-@NullMarked
-package dev.mure.manager.life.joining;
-
-import org.jspecify.annotations.NullMarked;

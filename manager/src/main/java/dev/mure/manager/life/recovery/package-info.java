@@ -1,5 +1,0 @@
-/** A cluster that is made anew out of a backup or one manager. */
-@NullMarked
-package dev.mure.manager.life.recovery;
-
-import org.jspecify.annotations.NullMarked;

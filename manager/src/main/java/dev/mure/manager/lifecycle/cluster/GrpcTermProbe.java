@@ -1,0 +1,50 @@
+package dev.mure.manager.lifecycle.cluster;
+
+import dev.mure.manager.api.forwarding.ManagerChannels;
+import dev.mure.manager.replication.raft.TermProbe;
+import dev.mure.manager.replication.raft.feed.StateFeed;
+import dev.mure.v1.GetTermRequest;
+import dev.mure.v1.GetTermResponse;
+import dev.mure.v1.Node;
+import dev.mure.v1.PeerGrpc;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/** Asks other managers for their Raft term through their gRPC doors. */
+public record GrpcTermProbe(StateFeed feed, ManagerChannels channels) implements TermProbe {
+
+    @Override
+    public long termOf(String peerId, Duration timeout) throws IOException {
+        return ask(peerId, timeout).getTerm();
+    }
+
+    /**
+     * What a manager says of itself now.
+     *
+     * @throws IOException if there was no answer in time
+     */
+    GetTermResponse ask(String peerId, Duration timeout) throws IOException {
+        String address = feed.current()
+                .nodes()
+                .stream()
+                .filter(node -> node.getManager().getRaftPeerId().equals(peerId))
+                .findFirst()
+                .map(Node::getManager)
+                .map(role -> role.getGrpcAddress())
+                .orElseThrow(() -> new IOException("no address of " + peerId + " is known"));
+        try {
+            GetTermResponse answer = PeerGrpc.newBlockingStub(channels.to(address))
+                    .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                    .getTerm(GetTermRequest.getDefaultInstance());
+            // Else a manager that came back as a new one would count as the one that it was, too.
+            if (!answer.getRaftPeerId().isEmpty() && !answer.getRaftPeerId().equals(peerId)) {
+                throw new IOException(address + " is " + answer.getRaftPeerId() + ", not " + peerId);
+            }
+            return answer;
+        } catch (StatusRuntimeException e) {
+            throw new IOException(address + " did not tell its term: " + e.getStatus(), e);
+        }
+    }
+}

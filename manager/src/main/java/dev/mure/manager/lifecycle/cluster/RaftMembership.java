@@ -1,0 +1,137 @@
+package dev.mure.manager.lifecycle.cluster;
+
+import dev.mure.manager.api.common.Membership;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.peer.PeerService;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.raft.MembershipException;
+import dev.mure.manager.replication.raft.NotLeaderException;
+import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.voters.Voter;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.Deadline;
+import dev.mure.v1.AdmitManagerRequest;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.SetManagerRole;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+
+/** Admits managers: first to Raft's voters, then to the list of nodes. Doing it again changes nothing. */
+public final class RaftMembership implements Membership {
+
+    private final RaftMember member;
+    private final Decisions decisions;
+
+    public RaftMembership(RaftMember member, Decisions decisions) {
+        this.member = member;
+        this.decisions = decisions;
+    }
+
+    @Override
+    public String groupId() {
+        return member.identity().groupId().toString();
+    }
+
+    @Override
+    public String peerId() {
+        return member.peerId();
+    }
+
+    @Override
+    public long term() {
+        return member.currentTerm();
+    }
+
+    @Override
+    public void admit(AdmitManagerRequest request, Duration timeout)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        Deadline deadline = Deadline.in(timeout);
+        try {
+            member.admit(request.getRole().getRaftPeerId(), request.getRole().getRaftAddress(), timeout);
+        } catch (NotLeaderException e) {
+            throw new NotLeadingException(Statuses.line(e));
+        } catch (MembershipException e) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e));
+        } catch (TimeoutException e) {
+            throw new OutcomeUnknownException(Statuses.line(e));
+        }
+        try {
+            decisions.commit(list(request), deadline.left());
+        } catch (RejectedException refusal) {
+            release(request.getRole().getRaftPeerId(), timeout);
+            throw refusal;
+        }
+    }
+
+    @Override
+    public List<String> votersOf(String nodeId) {
+        return member.voters().stream().map(Voter::peerId).filter(peer -> peer.startsWith(nodeId + "-")).toList();
+    }
+
+    @Override
+    public boolean votes(String raftPeerId) {
+        return member.isVoter(raftPeerId);
+    }
+
+    @Override
+    public void release(String raftPeerId, Duration timeout)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        try {
+            member.release(raftPeerId, timeout);
+        } catch (NotLeaderException e) {
+            throw new NotLeadingException(Statuses.line(e));
+        } catch (MembershipException e) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e));
+        } catch (TimeoutException e) {
+            throw new OutcomeUnknownException(Statuses.line(e));
+        }
+    }
+
+    /** Lists the node with its role as a manager, as far as it is not listed so already. */
+    static Decision<Boolean> list(AdmitManagerRequest request) {
+        return (pending, now) -> {
+            PeerService.requireUpToDate(pending, request, RejectedException.Kind.INVALID);
+            if (pending.isWorker(request.getNodeId())) {
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "node " + request.getNodeId() + " was made a worker meanwhile");
+            }
+            List<Mutation> mutations = new ArrayList<>();
+            Optional<Node> known = pending.node(request.getNodeId());
+            if (known.filter(node -> node.getName().equals(request.getNodeName())).isEmpty()) {
+                mutations.add(Mutation.newBuilder()
+                        .setPutNode(PutNode.newBuilder()
+                                .setId(request.getNodeId())
+                                .setName(request.getNodeName())
+                                .setAvailability(known.map(Node::getAvailability).orElse(Node.Availability.ACTIVE))
+                                .addAllLabels(known.map(Node::getLabelsList).orElse(List.of())))
+                        .build());
+            }
+            if (!listed(pending, request)) {
+                mutations.add(Mutation.newBuilder()
+                        .setSetManagerRole(SetManagerRole.newBuilder()
+                                .setNodeId(request.getNodeId())
+                                .setRole(request.getRole()))
+                        .build());
+            }
+            return new DecisionResult<>(mutations, Optional.empty(), !mutations.isEmpty());
+        };
+    }
+
+    /** Whether the state names the manager as the request does. */
+    public static boolean listed(ClusterState state, AdmitManagerRequest request) {
+        return state.node(request.getNodeId())
+                .filter(node -> node.getName().equals(request.getNodeName())
+                        && node.getManager().equals(request.getRole()))
+                .isPresent();
+    }
+}

@@ -1,0 +1,121 @@
+package dev.mure.manager.lifecycle.cluster;
+
+import com.google.protobuf.Duration;
+import com.google.protobuf.Timestamp;
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.api.common.KnownLeader;
+import dev.mure.manager.api.control.swarm.DescribeSwarm;
+import dev.mure.manager.api.enrolment.RootViews;
+import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.voters.Voter;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.ManagerStatus;
+import dev.mure.v1.Node;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The managers as this one sees them: who is listed, who votes, who answers, and, while it leads, who lags behind. */
+public final class SwarmView implements DescribeSwarm.View {
+
+    private final String selfId;
+    private final String httpAddress;
+    private final RaftMember member;
+    private final KnownLeader leadership;
+    private final Quorum quorum;
+
+    /** @param httpAddress where this manager serves clients on other machines; empty if it does not */
+    public SwarmView(String selfId, String httpAddress, RaftMember member, KnownLeader leadership, Quorum quorum) {
+        this.selfId = selfId;
+        this.httpAddress = httpAddress;
+        this.member = member;
+        this.leadership = leadership;
+        this.quorum = quorum;
+    }
+
+    @Override
+    public GetSwarmStatusResponse look() {
+        ClusterState state = member.feed().current();
+        String leaderId = leadership.leaderId().orElse("");
+        Map<String, Long> lag = member.lag();
+        List<ManagerStatus> managers = managers(state, leaderId, lag);
+        GetSwarmStatusResponse.Builder answer = GetSwarmStatusResponse.newBuilder()
+                .setClusterId(member.identity().clusterId())
+                .setLeaderId(leaderId)
+                .setTerm(leadership.term())
+                .addAllManagers(managers)
+                .setNeeded(QuorumLoss.needed((int) managers.stream().filter(ManagerStatus::getVoter).count()))
+                .setOnline((int) managers.stream().filter(one -> one.getVoter() && one.getReachable()).count())
+                .setIndex(state.index())
+                .setCertificateLifetime(lifetime(state))
+                .setRoot(RootViews.of(state, member.feed().now()))
+                .setFeatureLevel(state.featureLevel())
+                .setHttpAddress(httpAddress);
+        member.leadingSince().ifPresent(since -> answer.setLeaderSince(timestamp(since)));
+        quorum.leaderlessSince().ifPresent(since -> answer.setNoLeaderSince(timestamp(since)));
+        return answer.build();
+    }
+
+    private static Duration lifetime(ClusterState state) {
+        return state.cluster()
+                .filter(Cluster::hasCertificateLifetime)
+                .map(Cluster::getCertificateLifetime)
+                .orElseGet(() -> Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis()));
+    }
+
+    private List<ManagerStatus> managers(ClusterState state, String leaderId, Map<String, Long> lag) {
+        Set<Voter> voters = member.voters();
+        List<ManagerStatus> managers = new ArrayList<>();
+        for (Node node : state.nodes()) {
+            if (node.hasManager()) {
+                managers.add(listed(node, voters, leaderId, lag));
+            }
+        }
+        Set<String> known = managers.stream().map(ManagerStatus::getRaftPeerId).collect(Collectors.toSet());
+        for (Voter voter : voters) {
+            if (!known.contains(voter.peerId())) {
+                managers.add(ManagerStatus.newBuilder()
+                        .setRaftPeerId(voter.peerId())
+                        .setRaftAddress(voter.address())
+                        .setVoter(true)
+                        .build());
+            }
+        }
+        managers.sort(Comparator.comparing(ManagerStatus::getNodeName).thenComparing(ManagerStatus::getRaftPeerId));
+        return managers;
+    }
+
+    private ManagerStatus listed(Node node, Set<Voter> voters, String leaderId, Map<String, Long> lag) {
+        String peerId = node.getManager().getRaftPeerId();
+        boolean self = node.getId().equals(selfId);
+        Optional<Instant> silent = self ? Optional.empty() : quorum.silentSince(node.getId());
+        ManagerStatus.Builder status = ManagerStatus.newBuilder()
+                .setNodeId(node.getId())
+                .setNodeName(node.getName())
+                .setRaftPeerId(peerId)
+                .setGrpcAddress(node.getManager().getGrpcAddress())
+                .setRaftAddress(node.getManager().getRaftAddress())
+                .setVoter(voters.stream().anyMatch(voter -> voter.peerId().equals(peerId)))
+                .setLeader(node.getId().equals(leaderId))
+                .setSelf(self)
+                .setReachable(silent.isEmpty())
+                .setMureVersion(node.getManager().getMureVersion())
+                .setFeatureLevel(node.getManager().getFeatureLevel());
+        silent.ifPresent(since -> status.setSilentSince(timestamp(since)));
+        Optional.ofNullable(lag.get(peerId)).ifPresent(status::setLag);
+        return status.build();
+    }
+
+    private static Timestamp timestamp(Instant time) {
+        return Timestamp.newBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano()).build();
+    }
+}

@@ -1,0 +1,35 @@
+package dev.mure.manager.lifecycle.join;
+
+import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.node.DataDirectory;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.NodeRole;
+import java.io.IOException;
+import java.util.Optional;
+
+/** The certificate of a manager in its data folder. */
+public final class ManagerCertificate {
+
+    private ManagerCertificate() {}
+
+    /** What is there; empty if the node has none, or a worker's. */
+    public static Optional<Credentials> find(DataDirectory directory) throws IOException {
+        return new CredentialFile(directory).read()
+                .filter(credentials -> credentials.identity().role() == NodeRole.MANAGER);
+    }
+
+    /** Whether the node was made a worker while its manager was down. */
+    public static boolean isOfWorker(DataDirectory directory) throws IOException {
+        return new CredentialFile(directory).read()
+                .filter(credentials -> credentials.identity().role() == NodeRole.WORKER)
+                .isPresent();
+    }
+
+    /** That of a manager that belongs to a cluster already. */
+    public static Credentials ofMember(DataDirectory directory) throws IOException, StartupException {
+        return find(directory).orElseThrow(() -> new StartupException(directory.path() + " belongs to a cluster, but "
+                + new CredentialFile(directory).path() + " holds no manager's certificate: bring it back, or empty "
+                + directory.path() + " and join as a new manager"));
+    }
+}

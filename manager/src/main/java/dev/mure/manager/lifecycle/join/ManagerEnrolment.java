@@ -1,0 +1,158 @@
+package dev.mure.manager.lifecycle.join;
+
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.http.HttpApiServer;
+import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.manager.lifecycle.start.ManagerOptions;
+import dev.mure.manager.lifecycle.unlock.StoredKeys;
+import dev.mure.manager.replication.raft.disk.RaftIdentity;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.node.DataDirectory;
+import dev.mure.node.RandomId;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.JoinToken;
+import dev.mure.trust.NodeIdentity;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.JoinRequest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** How a manager gets what it takes part with: from its folder, by making a cluster, or for a join token. */
+public final class ManagerEnrolment {
+
+    /** What a manager takes part with. */
+    public record Enrolled(Credentials credentials, DataKeys keys) {}
+
+    private static final Logger log = LoggerFactory.getLogger(ManagerEnrolment.class);
+
+    private static final Duration FIND_CLUSTER = Duration.ofSeconds(60);
+    /** For a manager that may go on without: all others may have been off for as long. */
+    private static final Duration FIND_ANOTHER = Duration.ofSeconds(2);
+
+    private final ManagerOptions options;
+    private final DataDirectory directory;
+    private final String nodeId;
+    private final SecureRandom random;
+
+    /** That of the node whose folder it is. */
+    public ManagerEnrolment(ManagerOptions options, DataDirectory directory, String nodeId, SecureRandom random) {
+        this.options = options;
+        this.directory = directory;
+        this.nodeId = nodeId;
+        this.random = random;
+    }
+
+    /**
+     * Returns when it has both.
+     *
+     * @param known who this manager is, if it belongs to a cluster already
+     * @param promoted credentials of a node that was just made a manager
+     */
+    public Enrolled enrol(Optional<RaftIdentity> known, Optional<Credentials> promoted)
+            throws StartupException, IOException, InterruptedException {
+        if (promoted.isPresent()) {
+            return withKeys(promoted.get());
+        }
+        return known.isPresent() ? goOn(known.get()) : enter();
+    }
+
+    /** A manager that belongs to a cluster already. */
+    private Enrolled goOn(RaftIdentity identity) throws StartupException, IOException, InterruptedException {
+        DataKeys keys = new StoredKeys(directory, random)
+                .await(identity.clusterId(), options.unlockKey(),
+                        new HttpApiServer.Socket(options.socketPath(), options.socketGroup()));
+        return new Enrolled(certificate(), keys);
+    }
+
+    /**
+     * The certificate that is there, or another one for the token if nobody accepts that any more. One whose time is over may do: the other
+     * managers may have none that is better, and know this one by its key.
+     */
+    private Credentials certificate() throws StartupException, IOException, InterruptedException {
+        Credentials present = sameNode(ManagerCertificate.ofMember(directory));
+        Optional<JoinToken> token = options.token().filter(_ -> !options.join().isEmpty());
+        if (token.isPresent() && new CredentialFile(directory).isOutdatedBy(token.get())) {
+            return join(token.get(), FIND_CLUSTER);
+        }
+        if (token.isPresent() && !present.isGood(Instant.now())) {
+            try {
+                return join(token.get(), FIND_ANOTHER);
+            } catch (StartupException e) {
+                log.info("No other certificate for the join token yet: {}", Statuses.line(e));
+            }
+        }
+        return present;
+    }
+
+    /** A node that lost its id was given a new one, and would be somebody else for the others. */
+    private Credentials sameNode(Credentials credentials) throws StartupException {
+        String certified = credentials.identity().nodeId();
+        if (!certified.equals(nodeId)) {
+            throw new StartupException(directory.resolve("node") + " says that this is node " + nodeId
+                    + ", but its certificate is that of " + certified + ": write id=" + certified
+                    + " into that file, or empty " + directory.path() + " and join as a new manager");
+        }
+        return credentials;
+    }
+
+    /** Makes a cluster or is let into one. */
+    private Enrolled enter() throws StartupException, IOException, InterruptedException {
+        if (options.init()) {
+            return new NewCluster(directory, options.name(), options.autolock(), random)
+                    .found(RandomId.next(random), nodeId, Instant.now());
+        }
+        return withKeys(letIn());
+    }
+
+    /** The data keys that an earlier attempt left; the leader gives those that are missing. */
+    private Enrolled withKeys(Credentials credentials) throws StartupException, IOException {
+        return new Enrolled(credentials, new StoredKeys(directory, random)
+                .open(credentials.identity().clusterId(), options.unlockKey()));
+    }
+
+    private Credentials letIn() throws StartupException, IOException, InterruptedException {
+        if (options.join().isEmpty()) {
+            throw new CredentialFile(directory).read().map(worker -> ofWorker(directory.path(), worker.identity()))
+                    .orElseGet(() -> belongsToNobody(directory.path()));
+        }
+        Optional<JoinToken> token = options.token();
+        if (token.isPresent()) {
+            return join(token.get(), FIND_CLUSTER);
+        }
+        return ManagerCertificate.find(directory)
+                .orElseThrow(() -> new StartupException("joining needs a token: add --token TOKEN; get it with"
+                        + " 'mure swarm join-token manager' on a manager of the cluster"));
+    }
+
+    public static StartupException belongsToNobody(Path directory) {
+        return new StartupException(directory + " belongs to no cluster yet: add --init to make a new one, or --join"
+                + " HOST:PORT and --token TOKEN to join one");
+    }
+
+    private static StartupException ofWorker(Path directory, NodeIdentity worker) {
+        return new StartupException(
+                directory + " is that of a worker of cluster " + worker.clusterId() + ": run 'mure node"
+                        + " promote " + worker.nodeId()
+                        + "' on a manager, and add --join HOST:PORT here with that manager's address");
+    }
+
+    private Credentials join(JoinToken token, Duration timeout)
+            throws StartupException, IOException, InterruptedException {
+        try {
+            return new JoinRequest(directory, nodeId, options.name(), Optional.of(NodeRole.MANAGER), token,
+                    options.join())
+                    .join(timeout).credentials();
+        } catch (EnrolmentRefusedException e) {
+            throw new StartupException(Statuses.line(e));
+        }
+    }
+
+}

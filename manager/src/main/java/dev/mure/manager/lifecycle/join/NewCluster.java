@@ -1,0 +1,152 @@
+package dev.mure.manager.lifecycle.join;
+
+import com.google.protobuf.ByteString;
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.KeyFile;
+import dev.mure.manager.replication.encryption.KeyRing;
+import dev.mure.manager.replication.encryption.SecretText;
+import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.node.DataDirectory;
+import dev.mure.trust.AuthorityFile;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.JoinToken;
+import dev.mure.trust.NodeIdentity;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.SecretCipher;
+import dev.mure.v1.CertificateRole;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.ClusterEncryption;
+import dev.mure.v1.ClusterTrust;
+import dev.mure.v1.EnrolNode;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NodeEnrolment;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+
+/**
+ * A cluster that is being made: its authority and the certificate of its first manager lie in that manager's folder before anything
+ * else does; the first objects of the state follow as soon as it leads, and then the authority's file goes.
+ */
+public final class NewCluster {
+
+    /** As Docker keeps them. */
+    private static final int TASK_HISTORY_LIMIT = 5;
+
+    private static final int HEARTBEAT_SECONDS = 1;
+    private static final int NODE_GRACE_SECONDS = 5;
+    private static final int FIRST_DATA_KEY = 1;
+
+    private final DataDirectory directory;
+    private final CredentialFile credentialFile;
+    private final String nodeName;
+    private final boolean autolock;
+    private final RandomGenerator random;
+
+    /**
+     * The cluster that is made in a folder.
+     *
+     * @param autolock whether its managers shall need to be unlocked after a start
+     */
+    public NewCluster(DataDirectory directory, String nodeName, boolean autolock, RandomGenerator random) {
+        this.directory = directory;
+        credentialFile = new CredentialFile(directory);
+        this.nodeName = nodeName;
+        this.autolock = autolock;
+        this.random = random;
+    }
+
+    /**
+     * Makes the first data key, the authority, and the first manager's certificate. What an earlier attempt left is replaced: nobody
+     * was promised anything.
+     *
+     * @throws StartupException if the node belongs to a cluster already
+     */
+    public ManagerEnrolment.Enrolled found(String clusterId, String nodeId, Instant now)
+            throws IOException, StartupException {
+        Optional<Credentials> present = credentialFile.read();
+        if (present.isPresent() && !new AuthorityFile(directory, SecretCipher.NONE).exists()) {
+            throw new StartupException("this node belongs to cluster " + present.get().identity().clusterId()
+                    + " already (" + credentialFile.path() + "): use another --data-dir for a new cluster");
+        }
+        DataKeys keys = new KeyFile(directory, random).create(KeyRing.fresh(clusterId, FIRST_DATA_KEY, random));
+        CertificateAuthority authority = CertificateAuthority.create(clusterId, random, now);
+        new AuthorityFile(directory, new SecretText(keys)).write(authority);
+        Credentials credentials = Credentials.ofFirst(authority,
+                new NodeIdentity(nodeId, NodeRole.MANAGER, clusterId), credentialFile.hosts(), random, now);
+        credentialFile.write(credentials);
+        return new ManagerEnrolment.Enrolled(credentials, keys);
+    }
+
+    /**
+     * Writes the state's first objects unless they are there, on a manager that leads.
+     *
+     * @param keys those of this manager
+     */
+    public void complete(DataKeys keys, Decisions decisions, Duration timeout)
+            throws IOException, RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        AuthorityFile authorityFile = new AuthorityFile(directory, new SecretText(keys));
+        Optional<CertificateAuthority> authority = authorityFile.read();
+        if (authority.isEmpty()) {
+            return;
+        }
+        Credentials founder = credentialFile.read()
+                .orElseThrow(() -> new IOException(credentialFile.path() + " is missing: bring it back"));
+        decisions.commit(unlessThere(authority.get(), founder, keys.ring().newestId()), timeout);
+        authorityFile.delete();
+    }
+
+    private Decision<Boolean> unlessThere(CertificateAuthority authority, Credentials founder, int dataKey) {
+        List<Mutation> first = List.of(
+                Mutation.newBuilder().setPutCluster(settings(authority, founder.identity().clusterId())
+                        .setEncryption(encryption(dataKey))).build(),
+                Mutation.newBuilder()
+                        .setEnrolNode(EnrolNode.newBuilder()
+                                .setNodeId(founder.identity().nodeId())
+                                .setName(nodeName)
+                                .setEnrolment(NodeEnrolment.newBuilder()
+                                        .setRole(CertificateRole.CERTIFICATE_ROLE_MANAGER)
+                                        .setKeyDigest(ByteString.copyFrom(founder.keyDigest()))))
+                        .build());
+        return (pending, now) -> pending.cluster().isPresent()
+                ? DecisionResult.unchanged(false)
+                : new DecisionResult<>(first, Optional.empty(), true);
+    }
+
+    private ClusterEncryption.Builder encryption(int dataKey) {
+        ClusterEncryption.Builder encryption = ClusterEncryption.newBuilder()
+                .setDataKeyId(dataKey)
+                .setSettledDataKeyId(dataKey);
+        return autolock
+                ? encryption.setUnlockKey(ByteString.copyFrom(UnlockKey.fresh(random).encoded()))
+                : encryption;
+    }
+
+    private Cluster.Builder settings(CertificateAuthority authority, String clusterId) {
+        return Cluster.newBuilder()
+                .setId(clusterId)
+                .setEpoch(1)
+                .setFeatureLevel(FeatureLevel.FIRST)
+                .setTaskHistoryLimit(TASK_HISTORY_LIMIT)
+                .setHeartbeatPeriod(com.google.protobuf.Duration.newBuilder().setSeconds(HEARTBEAT_SECONDS))
+                .setNodeGrace(com.google.protobuf.Duration.newBuilder().setSeconds(NODE_GRACE_SECONDS))
+                .setTrust(ClusterTrust.newBuilder()
+                        .setRootCertificate(ByteString.copyFrom(authority.root().encoded()))
+                        .setRootKey(ByteString.copyFrom(authority.encodedKey()))
+                        .setWorkerSecret(JoinToken.newSecret(random))
+                        .setManagerSecret(JoinToken.newSecret(random)));
+    }
+}

@@ -1,0 +1,56 @@
+package dev.mure.manager.lifecycle.join;
+
+import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.feed.Subscription;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.AdmitManagerRequest;
+import dev.mure.v1.Node;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * For a manager that found itself listed as it is, and so started without asking a leader. It looked at a state that may lack what its last start
+ * told the cluster: another version, or another port.
+ */
+public final class Reregistration {
+
+    private static final Logger log = LoggerFactory.getLogger(Reregistration.class);
+
+    /** Has the leader list the manager. */
+    public interface Announcement {
+        void make() throws StartupException, InterruptedException;
+    }
+
+    private Reregistration() {}
+
+    /** Makes the announcement if the member's state comes to list it otherwise. Returns at once. */
+    public static void whenNeeded(RaftMember member, AdmitManagerRequest self, Announcement announcement) {
+        Subscription changes = member.feed().subscribe("own listing",
+                delta -> delta.restored() || delta.nodes().contains(self.getNodeId()));
+        var _ = member.died().thenRun(changes::close);
+        Thread.ofVirtual().name("relisting").start(() -> {
+            try (changes) {
+                while (!listsOtherwise(member.feed().current(), self)) {
+                    if (changes.take().isEmpty()) {
+                        return;
+                    }
+                }
+                announcement.make();
+            } catch (StartupException e) {
+                log.warn("The cluster lists this manager as it was at an earlier start, until it is started again: {}",
+                        e.getMessage());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    /** A member that is not listed at all was demoted or removed, and must not ask to come back. */
+    private static boolean listsOtherwise(ClusterState state, AdmitManagerRequest self) {
+        return state.node(self.getNodeId()).map(Node::getManager)
+                .filter(role -> role.getRaftPeerId().equals(self.getRole().getRaftPeerId()))
+                .filter(role -> !role.equals(self.getRole()))
+                .isPresent();
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mure.manager.lifecycle.join;
+
+import dev.mure.node.DataDirectory;
+import dev.mure.node.DurableFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** What a worker's manager keeps in the data folder until it is one of the managers: its options may be years old by then. */
+public final class StandbyFile {
+
+    /**
+     * What the file says.
+     *
+     * @param managers that may know when the node is promoted, HOST:PORT
+     * @param demoted it was a manager: a restart must not make it one again, whatever it is started with
+     */
+    public record Note(List<String> managers, boolean demoted) {
+
+        public Note {
+            managers = List.copyOf(managers);
+        }
+    }
+
+    private static final String MANAGERS = "managers=";
+    /** Earlier builds wrote the file for demoted nodes only, so the others are marked. */
+    private static final String NOT_DEMOTED = "demoted=false";
+
+    private final Path file;
+
+    public StandbyFile(DataDirectory directory) {
+        this(directory.path());
+    }
+
+    public StandbyFile(Path dataDir) {
+        file = dataDir.resolve("standby");
+    }
+
+    /** Without a file no manager is known, and the node was not demoted. */
+    public Note read() throws IOException {
+        if (!Files.exists(file)) {
+            return new Note(List.of(), false);
+        }
+        List<String> lines = Files.readString(file).lines().map(String::strip).toList();
+        List<String> managers = lines.stream().filter(line -> line.startsWith(MANAGERS))
+                .flatMap(line -> Stream.of(line.substring(MANAGERS.length()).split(",", -1)))
+                .filter(address -> !address.isEmpty()).toList();
+        return new Note(managers, !lines.contains(NOT_DEMOTED));
+    }
+
+    public void write(Note note) throws IOException {
+        DurableFile.replace(file,
+                (note.demoted() ? "" : NOT_DEMOTED + "\n") + MANAGERS + String.join(",", note.managers()) + "\n");
+    }
+
+    public void delete() throws IOException {
+        Files.deleteIfExists(file);
+    }
+}

@@ -1,0 +1,199 @@
+package dev.mure.manager.lifecycle.join;
+
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.forwarding.ManagerChannels;
+import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.manager.lifecycle.start.ManagerOptions;
+import dev.mure.manager.lifecycle.start.ReadyNotifier;
+import dev.mure.node.DataDirectory;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.CredentialRenewal;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.grpc.ConfirmationCall;
+import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.trust.grpc.JoinRequest;
+import dev.mure.trust.grpc.ReissueCall;
+import dev.mure.trust.grpc.RenewalCall;
+import dev.mure.trust.grpc.DesiredCredentialsCall;
+import dev.mure.v1.GetStandingResponse;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A manager process on the folder of a worker: it waits until the node is made a manager. It asks the cluster, and sees to the node's
+ * certificate meanwhile, with the agent on the same folder if there is one.
+ */
+public final class StandbyManager {
+
+    private static final Logger log = LoggerFactory.getLogger(StandbyManager.class);
+
+    private static final Duration PERIOD = Duration.ofSeconds(1);
+    private static final Duration SOON = Duration.ofMillis(100);
+    private static final Duration FIND_CLUSTER = Duration.ofSeconds(60);
+
+    private final ManagerOptions options;
+    private final DataDirectory directory;
+    private final String nodeId;
+    private final StandbyFile file;
+    private final RandomGenerator random;
+    private List<String> managers;
+
+    public StandbyManager(ManagerOptions options, DataDirectory directory, String nodeId, RandomGenerator random)
+            throws IOException {
+        this.options = options;
+        this.directory = directory;
+        this.nodeId = nodeId;
+        this.file = new StandbyFile(directory);
+        this.random = random;
+        this.managers = merged(file.read().managers(), options.join());
+    }
+
+    /** Whether the process has to wait: the node was made a worker, or it is one and the process was started to wait. */
+    public boolean isCalledFor() throws IOException {
+        return file.read().demoted() || (options.standby() && ManagerCertificate.find(directory).isEmpty());
+    }
+
+    /** The managers that are known by now, HOST:PORT. */
+    public List<String> managers() {
+        return managers;
+    }
+
+    /**
+     * Waits for the promotion.
+     *
+     * @return a manager's credentials
+     * @throws StartupException if the node was removed or has left
+     */
+    public Credentials awaitPromotion() throws StartupException, IOException, InterruptedException {
+        if (managers.isEmpty()) {
+            throw new StartupException("--standby needs a manager to ask: add --join HOST:PORT");
+        }
+        NodeTls tls = new NodeTls(credentials());
+        try (ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
+                ManagerChannels unshown = new ManagerChannels(GrpcTls.unshown(tls), System::nanoTime)) {
+            CredentialRenewal renewal = new CredentialRenewal(directory, tls,
+                    request -> RenewalCall.on(channels.to(managers.get(random.nextInt(managers.size()))), request),
+                    request -> ReissueCall.on(unshown.to(managers.get(random.nextInt(managers.size()))), nodeId,
+                            request),
+                    root -> ConfirmationCall.on(channels.to(managers.get(random.nextInt(managers.size()))), root),
+                    random);
+            Thread renewing = Thread.ofVirtual().name("certificate-renewal").start(() -> run(renewal));
+            try {
+                return awaitPromotion(tls, channels, renewal);
+            } finally {
+                renewing.interrupt();
+                renewing.join();
+            }
+        }
+    }
+
+    private Credentials awaitPromotion(NodeTls tls, ManagerChannels channels, CredentialRenewal renewal)
+            throws StartupException, IOException, InterruptedException {
+        for (boolean told = false;;) {
+            Optional<GetStandingResponse> answer = ask(channels, managers);
+            boolean promoted = false;
+            if (answer.isPresent()) {
+                if (answer.get().getStanding().getLeaving()) {
+                    throw new StartupException("this node leaves the swarm");
+                }
+                learn(answer.get().getManagerAddressesList());
+                var standing = DesiredCredentialsCall.parse(answer.get().getStanding());
+                standing.ifPresent(renewal::want);
+                promoted = standing.filter(wanted -> wanted.role() == NodeRole.MANAGER).isPresent();
+                if (promoted && standing.orElseThrow().fits(tls.credentials())) {
+                    log.info("This node was made a manager");
+                    return tls.credentials();
+                }
+            }
+            if (!promoted && !told) {
+                told = true;
+                ReadyNotifier.tell();
+                log.info("This node is a worker: standing by until 'mure node promote {}'", nodeId);
+            }
+            Thread.sleep(promoted ? SOON : PERIOD);
+        }
+    }
+
+    /**
+     * What the cluster wants of the node, by the first of these managers that knows.
+     *
+     * @throws StartupException if it wants nothing of it
+     */
+    public static Optional<GetStandingResponse> ask(ManagerChannels channels, List<String> managers)
+            throws StartupException {
+        for (String manager : managers) {
+            try {
+                return Optional.of(DesiredCredentialsCall.on(channels.to(manager)));
+            } catch (StatusRuntimeException e) {
+                Status.Code code = e.getStatus().getCode();
+                if (code == Status.Code.PERMISSION_DENIED || code == Status.Code.NOT_FOUND) {
+                    throw new StartupException(manager + " refuses: " + e.getStatus().getDescription());
+                }
+                log.debug("{} does not know what this node is to be: {}", manager, e.getMessage());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void learn(List<String> now) {
+        if (!now.isEmpty() && !managers.equals(merged(now, options.join()))) {
+            managers = merged(now, options.join());
+            try {
+                file.write(new StandbyFile.Note(managers, file.read().demoted()));
+            } catch (IOException e) {
+                log.warn("After a restart this node will not know of today's managers: {}", e.toString());
+            }
+        }
+    }
+
+    /** Those of the node: what is there, else what it gets for a token, a manager's too, else what an agent on the folder gets. */
+    private Credentials credentials() throws StartupException, IOException, InterruptedException {
+        CredentialFile credentials = new CredentialFile(directory);
+        if (credentials.read().isEmpty() && options.token().isPresent()) {
+            try {
+                return new JoinRequest(directory, nodeId, options.name(), Optional.empty(), options.token().get(),
+                        managers)
+                        .join(FIND_CLUSTER).credentials();
+            } catch (EnrolmentRefusedException e) {
+                throw new StartupException(Statuses.line(e));
+            }
+        }
+        boolean told = false;
+        Optional<Credentials> found = credentials.read();
+        while (found.isEmpty()) {
+            if (!told) {
+                log.info("No certificate yet: waiting for an agent that joins with the folder {}", directory.path());
+                told = true;
+            }
+            Thread.sleep(PERIOD);
+            found = credentials.read();
+        }
+        return found.get();
+    }
+
+    private static List<String> merged(List<String> some, List<String> more) {
+        Set<String> all = new LinkedHashSet<>(some);
+        all.addAll(more);
+        return List.copyOf(all);
+    }
+
+    private static void run(CredentialRenewal renewal) {
+        try {
+            renewal.run();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

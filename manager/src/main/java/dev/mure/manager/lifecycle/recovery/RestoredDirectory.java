@@ -1,0 +1,139 @@
+package dev.mure.manager.lifecycle.recovery;
+
+import dev.mure.manager.lifecycle.start.AdvertisedAddress;
+import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.manager.replication.raft.RestoredMember;
+import dev.mure.manager.replication.raft.disk.RaftSettings;
+import dev.mure.manager.replication.raft.disk.RaftStartException;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.KeyFile;
+import dev.mure.manager.replication.encryption.KeyRing;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.DataDirectory;
+import dev.mure.node.NodeAddress;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.NodeIdentity;
+import dev.mure.trust.NodeRole;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.ClusterTrust;
+import java.io.IOException;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/** The data folder of the first manager of a cluster that is restored: all of it is written, or nothing is left. */
+public final class RestoredDirectory {
+
+    private final Path path;
+    private final String advertise;
+    private final int raftPort;
+
+    /**
+     * Where the manager will be.
+     *
+     * @param advertise host under which other managers will reach it
+     */
+    public RestoredDirectory(Path path, String advertise, int raftPort) {
+        this.path = path;
+        this.advertise = advertise;
+        this.raftPort = raftPort;
+    }
+
+    /**
+     * Refuses a folder that holds something.
+     *
+     * @throws StartupException if it does
+     */
+    public void requireEmpty() throws StartupException, IOException {
+        if (Files.exists(path) && !Files.isDirectory(path)) {
+            throw new StartupException(path + " is no folder");
+        }
+        if (!content().isEmpty()) {
+            throw new StartupException(path + " is not empty: name a fresh folder with --data-dir");
+        }
+    }
+
+    /**
+     * Makes a manager out of a state.
+     *
+     * @return its node id
+     * @throws StartupException if the state holds no authority to sign with, or another process takes the folder
+     */
+    public String write(ClusterState saved, String nodeName, RandomGenerator random, Instant now, Duration timeout)
+            throws StartupException, RaftStartException, IOException {
+        CertificateAuthority authority = authority(saved);
+        boolean made = !Files.exists(path);
+        try {
+            return write(saved, authority, nodeName, random, now, timeout);
+        } catch (StartupException | RaftStartException | IOException | RuntimeException e) {
+            clear(made);
+            throw e;
+        }
+    }
+
+    private String write(ClusterState saved, CertificateAuthority authority, String nodeName, RandomGenerator random,
+            Instant now, Duration timeout) throws StartupException, RaftStartException, IOException {
+        DataDirectory directory = DataDirectory.open(path);
+        Optional<FileLock> claimed = directory.lock("manager");
+        if (claimed.isEmpty()) {
+            throw new StartupException("another process is at work on " + path);
+        }
+        try (FileLock _ = claimed.get()) {
+            String clusterId = saved.cluster().map(Cluster::getId).orElseThrow();
+            String nodeId = directory.nodeId(random);
+            Credentials founder = Credentials.ofFirst(authority,
+                    new NodeIdentity(nodeId, NodeRole.MANAGER, clusterId), random, now);
+            new CredentialFile(directory).write(founder);
+            RaftSettings settings = RaftSettings.of(directory.path(), AdvertisedAddress.bindHost(advertise), raftPort,
+                    new NodeAddress(advertise, raftPort).toString());
+            ClusterState state = RestoredCluster.of(saved, founder, nodeName, now, timeout);
+            int dataKey = state.cluster().orElseThrow().getEncryption().getDataKeyId();
+            DataKeys keys = new KeyFile(directory, random).create(KeyRing.fresh(clusterId, dataKey, random));
+            var _ = RestoredMember.write(settings, keys, clusterId, nodeId, state);
+            directory.leaveToOwner();
+            return nodeId;
+        }
+    }
+
+    private static CertificateAuthority authority(ClusterState saved) throws StartupException {
+        ClusterTrust trust = saved.cluster().map(Cluster::getTrust).orElse(ClusterTrust.getDefaultInstance());
+        try {
+            return CertificateAuthority.parse(trust.getRootCertificate().toByteArray(),
+                    trust.getRootKey().toByteArray());
+        } catch (GeneralSecurityException e) {
+            throw new StartupException("the backup holds no certificate authority: " + e.getMessage());
+        }
+    }
+
+    private List<Path> content() throws IOException {
+        if (!Files.isDirectory(path)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(path)) {
+            return files.toList();
+        }
+    }
+
+    private void clear(boolean directoryToo) throws IOException {
+        if (!Files.isDirectory(path)) {
+            return;
+        }
+        try (Stream<Path> files = Files.walk(path)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                if (directoryToo || !file.equals(path)) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+}

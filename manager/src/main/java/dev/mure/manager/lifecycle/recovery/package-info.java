@@ -1,0 +1,5 @@
+/** A cluster that is made anew out of a backup or one manager. */
+@NullMarked
+package dev.mure.manager.lifecycle.recovery;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,76 @@
+package dev.mure.manager.lifecycle.start;
+
+import dev.mure.node.DataDirectory;
+import dev.mure.node.DurableFile;
+import dev.mure.node.NodeAddress;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * How a manager was told to be found, kept in its data folder: what a command line leaves out stays as it was. Empty is what it was never
+ * told.
+ */
+public record LastStart(Optional<String> name, Optional<String> advertise, Optional<String> listen,
+        Optional<Integer> grpcPort, Optional<Integer> raftPort) {
+
+    private static final String FILE = "last-start";
+    private static final LastStart NONE = new LastStart(Optional.empty(), Optional.empty(), Optional.empty(),
+            Optional.empty(), Optional.empty());
+
+    /** The one in a data folder, which need not be there. */
+    public static LastStart in(Path dataDir) throws IOException {
+        Path file = dataDir.resolve(FILE);
+        return Files.exists(file) ? parse(file) : NONE;
+    }
+
+    /** With the address at which the others know the member of this folder, if it is one: that can't change by itself. */
+    public LastStart at(Optional<NodeAddress> raft) {
+        return raft.map(known -> new LastStart(name, Optional.of(known.host()),
+                // It may have been moved since, to where it can't listen as before.
+                listen.filter(_ -> advertise.isEmpty() || advertise.get().equals(known.host())), grpcPort,
+                Optional.of(known.port()))).orElse(this);
+    }
+
+    public void write(DataDirectory directory) throws IOException {
+        String text = Stream.of(line("name", name), line("advertise", advertise), line("listen", listen),
+                line("grpc-port", grpcPort), line("raft-port", raftPort)).collect(Collectors.joining());
+        Path file = directory.resolve(FILE);
+        if (!Files.exists(file) || !Files.readString(file).equals(text)) {
+            DurableFile.replace(file, text);
+        }
+    }
+
+    /** For a folder whose node has left: whoever begins anew there is told anew. */
+    public static void forget(DataDirectory directory) throws IOException {
+        Files.deleteIfExists(directory.resolve(FILE));
+    }
+
+    private static String line(String option, Optional<?> value) {
+        return value.map(told -> option + "=" + told + "\n").orElse("");
+    }
+
+    private static LastStart parse(Path file) throws IOException {
+        Map<String, String> told = new HashMap<>();
+        for (String line : Files.readAllLines(file)) {
+            int equals = line.indexOf('=');
+            told.put(line.substring(0, Math.max(0, equals)), line.substring(equals + 1));
+        }
+        try {
+            return new LastStart(value(told, "name"), value(told, "advertise"), value(told, "listen"),
+                    value(told, "grpc-port").map(Integer::valueOf), value(told, "raft-port").map(Integer::valueOf));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(file + " can't be read: delete it, and start this manager with all of its options",
+                    e);
+        }
+    }
+
+    private static Optional<String> value(Map<String, String> told, String option) {
+        return Optional.ofNullable(told.get(option));
+    }
+}

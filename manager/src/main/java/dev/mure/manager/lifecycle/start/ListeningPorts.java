@@ -1,0 +1,40 @@
+package dev.mure.manager.lifecycle.start;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.channels.ServerSocketChannel;
+
+/** The ports on which a manager is to listen. */
+public final class ListeningPorts {
+
+    private ListeningPorts() {}
+
+    /**
+     * Tries them all for a moment, before anything is made or changed.
+     *
+     * @throws StartupException with a line about the first that is not to be had
+     */
+    public static void requireFree(ManagerOptions options) throws StartupException {
+        requireFree(options.bindHost(), "--grpc-port", options.grpcPort());
+        requireFree(options.bindHost(), "--raft-port", options.raftPort());
+        if (options.httpPort().isPresent()) {
+            requireFree(options.bindHost(), "--http-port", options.httpPort().get());
+        }
+    }
+
+    private static void requireFree(String host, String option, int port) throws StartupException {
+        InetSocketAddress address = new InetSocketAddress(host, port);
+        if (address.isUnresolved()) {
+            throw new StartupException("can't listen on " + host + ": it is not known on this machine");
+        }
+        try (ServerSocketChannel channel = ServerSocketChannel.open()) {
+            // What a manager that has just ended leaves in the kernel does not count.
+            channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+            channel.bind(address);
+        } catch (IOException e) {
+            throw new StartupException("can't listen on port " + port + " of " + host + " (" + e.getMessage()
+                    + "): end what uses it, perhaps another manager, or name another one with " + option);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package dev.mure.manager.lifecycle.unlock;
+
+import dev.mure.manager.api.control.trust.EncryptionKeys;
+import dev.mure.manager.replication.raft.feed.StateFeed;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.KeyLock;
+import dev.mure.manager.state.store.ClusterState;
+import java.io.IOException;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Locks the file of data keys as the state says, on a thread of its own. */
+public final class Autolock implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(Autolock.class);
+
+    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration AFTER_FAILURE = Duration.ofSeconds(10);
+
+    private final StateFeed feed;
+    private final DataKeys keys;
+    private final Thread thread = Thread.ofVirtual().name("autolock").unstarted(this::run);
+
+    public Autolock(StateFeed feed, DataKeys keys) {
+        this.feed = feed;
+        this.keys = keys;
+    }
+
+    public void start() {
+        thread.start();
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+
+    private void run() {
+        try {
+            while (true) {
+                Thread.sleep(look() ? LOOK : AFTER_FAILURE);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean look() {
+        ClusterState state = feed.current();
+        try {
+            if (state.cluster().isPresent()) {
+                keys.lockWith(new KeyLock(EncryptionKeys.unlockKeyOf(state), state.index()));
+            }
+            return true;
+        } catch (IOException e) {
+            log.error("The data keys are not locked as they should be: {}", e.toString());
+            return false;
+        }
+    }
+}

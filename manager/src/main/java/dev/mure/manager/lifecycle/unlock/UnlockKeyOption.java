@@ -1,0 +1,46 @@
+package dev.mure.manager.lifecycle.unlock;
+
+import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.node.TextFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+
+/** The unlock key that a process was given at its start. */
+public final class UnlockKeyOption {
+
+    /** The variable that may hold it. */
+    static final String VARIABLE = "MURE_UNLOCK_KEY";
+
+    private UnlockKeyOption() {}
+
+    /**
+     * The key of {@code --unlock-key-file}, else of the environment; empty if there is none.
+     *
+     * @throws IllegalArgumentException with one line that says where it is and what is wrong with it; it does not repeat it
+     */
+    public static Optional<UnlockKey> find(Optional<Path> file, Map<String, String> environment) {
+        if (file.isPresent()) {
+            try {
+                return Optional.of(parse("--unlock-key-file " + file.get(), TextFile.read(file.get())));
+            } catch (TextFile.NotTextException e) {
+                throw new IllegalArgumentException("--unlock-key-file " + file.get() + ": " + e.getMessage(), e);
+            } catch (IOException e) {
+                throw new IllegalArgumentException("--unlock-key-file " + file.get() + " can't be read: "
+                        + e.getClass().getSimpleName(), e);
+            }
+        }
+        return Optional.ofNullable(environment.get(VARIABLE))
+                .filter(text -> !text.isBlank())
+                .map(text -> parse("$" + VARIABLE, text));
+    }
+
+    private static UnlockKey parse(String where, String text) {
+        try {
+            return UnlockKey.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(where + ": " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package dev.mure.manager.lifecycle.unlock;
+
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.docker.DockerApi;
+import dev.mure.manager.api.grpc.LockedControl;
+import dev.mure.manager.api.http.ConnectBridge;
+import dev.mure.manager.api.http.DockerApiHandler;
+import dev.mure.manager.api.http.HealthHandler;
+import dev.mure.manager.api.http.HttpApiServer;
+import dev.mure.manager.api.http.InProcessChannel;
+import dev.mure.manager.lifecycle.start.ReadyNotifier;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.KeyFile;
+import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.encryption.WrongUnlockKeyException;
+import dev.mure.manager.state.limits.HttpTimeouts;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The Unix socket of a manager that is locked: open until somebody has unlocked it. The manager takes no part in its cluster meanwhile,
+ * and knows of no certificate whether it was revoked, so nobody is heard over the network.
+ */
+final class UnlockServer {
+
+    private static final Logger log = LoggerFactory.getLogger(UnlockServer.class);
+
+    /** In which the answer to whoever unlocked it gets out. */
+    private static final Duration LAST_ANSWER = Duration.ofSeconds(1);
+
+    private final KeyFile file;
+    private final String clusterId;
+    private final CompletableFuture<DataKeys> opened = new CompletableFuture<>();
+    private final InProcessChannel calls;
+    private final HttpApiServer door;
+
+    UnlockServer(HttpApiServer.Socket socket, KeyFile file, String clusterId) throws IOException {
+        this.file = file;
+        this.clusterId = clusterId;
+        calls = new InProcessChannel(List.of(LockedControl.of(this::open)));
+        door = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.USUAL,
+                List.of(new ConnectBridge(calls, _ -> Caller.ON_THIS_MACHINE, HttpTimeouts.USUAL),
+                        new DockerApiHandler(calls, _ -> Caller.ON_THIS_MACHINE, DockerApi.locked(), HttpTimeouts.USUAL),
+                        new HealthHandler(() -> Optional.of(LockedControl.LOCKED))));
+    }
+
+    /** Waits, for as long as it takes, until somebody brought the key. */
+    DataKeys awaitKey() throws IOException, InterruptedException {
+        Thread stop = Thread.ofPlatform().name("stop").unstarted(this::stop);
+        Runtime.getRuntime().addShutdownHook(stop);
+        door.start();
+        ReadyNotifier.tell();
+        log.warn("This manager is locked and waits for 'mure swarm unlock'");
+        try {
+            return opened.get();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("nobody fails it", e);
+        } finally {
+            boolean stopping = !Runtime.getRuntime().removeShutdownHook(stop);
+            if (!stopping) {
+                close();
+            }
+        }
+    }
+
+    private void open(UnlockKey key) throws WrongUnlockKeyException, IOException {
+        DataKeys keys = file.unlock(clusterId, key);
+        opened.complete(keys);
+        log.info("This manager was unlocked");
+    }
+
+    private void close() throws InterruptedException {
+        door.stop(LAST_ANSWER);
+        calls.close();
+    }
+
+    /** A planned stop. */
+    private void stop() {
+        try {
+            close();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        Runtime.getRuntime().halt(0);
+    }
+}

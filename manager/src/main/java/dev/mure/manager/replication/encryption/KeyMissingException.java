@@ -1,0 +1,19 @@
+package dev.mure.manager.replication.encryption;
+
+import java.io.IOException;
+
+/** What was read is encrypted with a data key that this manager does not have. */
+public final class KeyMissingException extends IOException {
+
+    private static final long serialVersionUID = 1L;
+
+    /**
+     * Names the key.
+     *
+     * @param what is encrypted with it
+     */
+    KeyMissingException(String what, int keyId, KeyRing ring) {
+        super(what + " is encrypted with data key " + keyId + ", and this manager has "
+                + (ring.keys().isEmpty() ? "none" : "only " + ring));
+    }
+}

@@ -1,0 +1,42 @@
+package dev.mure.manager.replication.encryption;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.mure.trust.SecretCipher;
+import dev.mure.v1.Envelope;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+
+/** Text in files of a manager, encrypted with the data keys; in clear if there are none. */
+public final class SecretText implements SecretCipher {
+
+    private static final String PURPOSE = "mure file";
+    private static final int FORMAT = 1;
+    private static final String PEM = "-----BEGIN ";
+
+    private final LogCipher cipher;
+
+    public SecretText(DataKeys keys) {
+        cipher = new LogCipher(keys, PURPOSE);
+    }
+
+    @Override
+    public String hide(String clear) {
+        Envelope sealed = cipher.seal(FORMAT, clear.getBytes(StandardCharsets.UTF_8));
+        return Base64.getEncoder().encodeToString(sealed.toByteArray()) + '\n';
+    }
+
+    /** What a build before encryption wrote is taken as it is. */
+    @Override
+    public String reveal(String kept) throws IOException {
+        if (kept.startsWith(PEM)) {
+            return kept;
+        }
+        try {
+            Envelope sealed = Envelope.parseFrom(Base64.getDecoder().decode(kept.strip()));
+            return cipher.open(sealed, "the file").toString(StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+            throw new IntegrityException("the file is no encrypted text");
+        }
+    }
+}

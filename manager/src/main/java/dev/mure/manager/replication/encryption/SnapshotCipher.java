@@ -1,0 +1,125 @@
+package dev.mure.manager.replication.encryption;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.mure.v1.SnapshotHeader;
+import dev.mure.v1.WrappedDataKey;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Encrypts or decrypts the records of one snapshot file, one after the other. Each file has a key of its own, so a record's number is
+ * its nonce; and as that and the header are part of what is authenticated no record can be left out, moved or taken from another file.
+ */
+public final class SnapshotCipher {
+
+    private static final String PURPOSE = "mure snapshot";
+    private static final String WRAPPING = "mure data key";
+
+    private final MessageKey key;
+    private final byte[] associated;
+    private long records;
+
+    private SnapshotCipher(MessageKey key, byte[] associated) {
+        this.key = key;
+        this.associated = associated;
+    }
+
+    /**
+     * Adds to the header of a new file how it is encrypted: with the newest key, which a member that lacks it finds in the header, in
+     * the wrapping of the key before. A ring without a key leaves the header alone.
+     *
+     * @param settled every manager has the keys up to this one, so that they are not handed on
+     */
+    public static void prepare(SnapshotHeader.Builder header, DataKeys keys, int settled) {
+        KeyRing ring = keys.ring();
+        ring.newest().ifPresent(newest -> header.setKeyId(newest.id())
+                .setSalt(ByteString.copyFrom(keys.randomBytes(MessageKey.SALT_BYTES)))
+                .addAllWrappedKeys(wrapped(keys, ring, settled)));
+    }
+
+    private static List<WrappedDataKey> wrapped(DataKeys keys, KeyRing ring, int settled) {
+        List<WrappedDataKey> chain = new ArrayList<>();
+        for (DataKey key : ring.keys().tailMap(Math.max(1, settled + 1)).values()) {
+            var before = ring.keys().headMap(key.id());
+            if (!before.isEmpty()) {
+                DataKey under = before.lastEntry().getValue();
+                ByteString salt = ByteString.copyFrom(keys.randomBytes(MessageKey.SALT_BYTES));
+                ByteString nonce = ByteString.copyFrom(keys.randomBytes(MessageKey.NONCE_BYTES));
+                chain.add(WrappedDataKey.newBuilder()
+                        .setId(key.id())
+                        .setUnderId(under.id())
+                        .setSalt(salt)
+                        .setNonce(nonce)
+                        .setWrapped(ByteString.copyFrom(wrapping(under, salt)
+                                .seal(nonce.toByteArray(), wrapAssociated(ring, key.id(), under.id()), key.encoded())))
+                        .build());
+            }
+        }
+        return chain;
+    }
+
+    /**
+     * The keys in a header that this manager lacks and can unwrap.
+     *
+     * @throws IntegrityException if one of them is not what was wrapped
+     */
+    public static List<DataKey> handedOn(SnapshotHeader header, KeyRing ring) throws IntegrityException {
+        List<DataKey> found = new ArrayList<>();
+        KeyRing known = ring;
+        for (WrappedDataKey wrapped : header.getWrappedKeysList()) {
+            DataKey under = known.keys().get(wrapped.getUnderId());
+            if (under != null && !known.keys().containsKey(wrapped.getId())) {
+                byte[] key = wrapping(under, wrapped.getSalt()).open(wrapped.getNonce().toByteArray(),
+                        wrapAssociated(ring, wrapped.getId(), under.id()), wrapped.getWrapped().toByteArray(),
+                        "data key " + wrapped.getId() + " in the snapshot");
+                found.add(DataKey.of(wrapped.getId(), key));
+                known = ring.with(found);
+            }
+        }
+        return found;
+    }
+
+    /**
+     * For a file with that header, from its first record on.
+     *
+     * @param header with a key id
+     * @param bytes the header as it lies in the file
+     */
+    public static SnapshotCipher of(SnapshotHeader header, byte[] bytes, KeyRing ring) throws KeyMissingException {
+        DataKey key = ring.find(header.getKeyId(), "the snapshot");
+        byte[] place = (ring.clusterId() + ' ' + key.id() + ' ').getBytes(StandardCharsets.UTF_8);
+        return new SnapshotCipher(MessageKey.derive(key.secret(), header.getSalt().toByteArray(), PURPOSE),
+                ByteBuffer.allocate(place.length + bytes.length).put(place).put(bytes).array());
+    }
+
+    /** Encrypts the next record. */
+    public ByteString seal(byte[] record) {
+        return UnsafeByteOperations.unsafeWrap(key.seal(nonce(), associated, record));
+    }
+
+    /**
+     * Decrypts the next record.
+     *
+     * @throws IntegrityException if it is not what was encrypted as the next one of this file
+     */
+    public ByteString open(ByteString sealed) throws IntegrityException {
+        long number = records;
+        return UnsafeByteOperations.unsafeWrap(
+                key.open(nonce(), associated, sealed.toByteArray(), "record " + number + " of the snapshot"));
+    }
+
+    private byte[] nonce() {
+        return ByteBuffer.allocate(MessageKey.NONCE_BYTES).putLong(Integer.BYTES, records++).array();
+    }
+
+    private static MessageKey wrapping(DataKey under, ByteString salt) {
+        return MessageKey.derive(under.secret(), salt.toByteArray(), WRAPPING);
+    }
+
+    private static byte[] wrapAssociated(KeyRing ring, int id, int under) {
+        return (ring.clusterId() + ' ' + id + ' ' + under).getBytes(StandardCharsets.UTF_8);
+    }
+}

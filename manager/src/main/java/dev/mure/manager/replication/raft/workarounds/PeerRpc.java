@@ -1,0 +1,51 @@
+package dev.mure.manager.replication.raft.workarounds;
+
+import org.apache.ratis.RaftConfigKeys;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.rpc.RpcFactory;
+import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+
+/** Ratis' gRPC between members, with our {@link PeerLogAppender}. Public, for Ratis makes it by its name. */
+public final class PeerRpc implements RpcType {
+
+    /** Has a server use it. */
+    public static void use(RaftProperties properties) {
+        RaftConfigKeys.Rpc.setType(properties, new PeerRpc());
+    }
+
+    /** Whether a call failed since nobody answered. */
+    public static boolean isUnanswered(Exception failure) {
+        return isUnconnected(failure) || code(failure) == Status.Code.DEADLINE_EXCEEDED;
+    }
+
+    /** Whether a call failed since there was no connection. */
+    public static boolean isUnconnected(Exception failure) {
+        return code(failure) == Status.Code.UNAVAILABLE;
+    }
+
+    private static Status.Code code(Exception failure) {
+        return Status.fromThrowable(failure).getCode();
+    }
+
+    @Override
+    public String name() {
+        return PeerRpc.class.getName();
+    }
+
+    @Override
+    public RpcFactory newFactory(Parameters parameters) {
+        return new GrpcFactory(parameters) {
+            @Override
+            public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
+                return new PeerLogAppender(server, state, follower);
+            }
+        };
+    }
+}

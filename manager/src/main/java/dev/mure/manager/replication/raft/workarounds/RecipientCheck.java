@@ -1,0 +1,84 @@
+package dev.mure.manager.replication.raft.workarounds;
+
+import java.util.EnumSet;
+import java.util.Optional;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+
+/**
+ * Answers what is meant for this member. Ratis does not look whom a message is for: a member that lost its disk and came back at its old
+ * address as a new one would vote, and acknowledge entries, for the old one too, and so count twice.
+ */
+public final class RecipientCheck implements GrpcServices.Customizer {
+
+    private final ByteString self;
+    private final String peerId;
+    private final GrpcServices.Customizer others;
+
+    /** @param others what else is to be done with the services */
+    public RecipientCheck(String peerId, GrpcServices.Customizer others) {
+        this.peerId = peerId;
+        this.others = others;
+        self = ByteString.copyFromUtf8(peerId);
+    }
+
+    @Override
+    public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
+        return others.customize(builder, types).intercept(new Gate());
+    }
+
+    private final class Gate implements ServerInterceptor {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata headers,
+                ServerCallHandler<Q, A> next) {
+            return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+                private boolean refused;
+
+                @Override
+                public void onMessage(Q message) {
+                    if (!refused && isForSelf(message)) {
+                        super.onMessage(message);
+                    } else if (!refused) {
+                        refused = true;
+                        call.close(Status.NOT_FOUND.withDescription("this is " + peerId), new Metadata());
+                    }
+                }
+
+                @Override
+                public void onHalfClose() {
+                    if (!refused) {
+                        super.onHalfClose();
+                    }
+                }
+            };
+        }
+    }
+
+    private boolean isForSelf(Object message) {
+        return header(message).filter(header -> !header.getReplyId().equals(self)).isEmpty();
+    }
+
+    private static Optional<RaftRpcRequestProto> header(Object message) {
+        return switch (message) {
+            case AppendEntriesRequestProto append -> Optional.of(append.getServerRequest());
+            case RequestVoteRequestProto vote -> Optional.of(vote.getServerRequest());
+            case InstallSnapshotRequestProto install -> Optional.of(install.getServerRequest());
+            case StartLeaderElectionRequestProto transfer -> Optional.of(transfer.getServerRequest());
+            case ReadIndexRequestProto read -> Optional.of(read.getServerRequest());
+            default -> Optional.empty();
+        };
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * The keys with which a manager encrypts what it stores: log entries and snapshots, and the file that keeps the keys themselves.
- * Knows nothing of Raft and of doors.
- */
-@NullMarked
-package dev.mure.manager.replication.vault;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,32 @@
+package dev.mure.manager.api.common;
+
+import io.grpc.MethodDescriptor;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+
+/** Messages as they are on the wire, whatever they are. */
+public final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
+
+    /** The same method with bytes for messages. */
+    public static MethodDescriptor<byte[], byte[]> of(MethodDescriptor<?, ?> method, MethodDescriptor.MethodType type) {
+        return MethodDescriptor.newBuilder(new BytesMarshaller(), new BytesMarshaller())
+                .setType(type)
+                .setFullMethodName(method.getFullMethodName())
+                .build();
+    }
+
+    @Override
+    public InputStream stream(byte[] value) {
+        return new ByteArrayInputStream(value);
+    }
+
+    @Override
+    public byte[] parse(InputStream stream) {
+        try {
+            return stream.readAllBytes();
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

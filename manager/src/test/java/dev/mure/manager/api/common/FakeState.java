@@ -1,0 +1,149 @@
+package dev.mure.manager.api.common;
+
+import com.google.protobuf.Timestamp;
+import dev.mure.manager.state.events.TransactionWithEvents;
+import dev.mure.manager.state.store.ApplyResult;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RequestRecord;
+import dev.mure.v1.Transaction;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** An applied state that a test changes; log index and state index are the same. */
+public final class FakeState implements AppliedState {
+
+    private ClusterState state = ClusterState.empty();
+    private long nowMillis = 1;
+    private final List<FakeChanges> followers = new ArrayList<>();
+
+    /** Applies mutations as the next transaction. */
+    public synchronized ClusterState apply(Mutation... mutations) {
+        return apply(List.of(mutations), Optional.empty());
+    }
+
+    public ClusterState apply(List<Mutation> mutations, Optional<RequestRecord> request) {
+        return apply(mutations, request, "");
+    }
+
+    public synchronized ClusterState apply(List<Mutation> mutations, Optional<RequestRecord> request, String author) {
+        Transaction.Builder transaction = Transaction.newBuilder()
+                .setClockMillis(nowMillis)
+                .setWallTime(Timestamp.newBuilder().setSeconds(1_700_000_000L + nowMillis / 1000))
+                .addAllMutations(mutations);
+        request.ifPresent(transaction::setRequest);
+        ApplyResult applied = TransactionWithEvents.of(state, transaction.build(), author).applied();
+        set(applied.state(), applied.delta());
+        return state;
+    }
+
+    /** Takes over what another member has, as a follower's log does. */
+    public synchronized void set(ClusterState next, StateDelta delta) {
+        state = next;
+        followers.forEach(follower -> follower.offer(next, delta));
+        notifyAll();
+    }
+
+    public synchronized void advance(Duration time) {
+        nowMillis += time.toMillis();
+    }
+
+    @Override
+    public synchronized ClusterState current() {
+        return state;
+    }
+
+    @Override
+    public synchronized long nowMillis() {
+        return nowMillis;
+    }
+
+    @Override
+    public synchronized ClusterState awaitIndex(long index, Duration timeout)
+            throws InterruptedException, TimeoutException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (state.index() < index) {
+            long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+            if (left <= 0) {
+                throw new TimeoutException("at index " + state.index() + ", waited for " + index);
+            }
+            wait(left);
+        }
+        return state;
+    }
+
+    @Override
+    public ClusterState awaitLog(long logIndex, Duration timeout) throws InterruptedException, TimeoutException {
+        return awaitIndex(logIndex, timeout);
+    }
+
+    @Override
+    public synchronized Changes subscribe(String name, Predicate<StateDelta> concern) {
+        FakeChanges follower = new FakeChanges(name, concern);
+        followers.add(follower);
+        return follower;
+    }
+
+    /** Whether somebody of that name waits for changes. */
+    public synchronized boolean isFollowed(String name) {
+        return followers.stream().anyMatch(follower -> follower.name.equals(name) && !follower.isClosed());
+    }
+
+    private static final class FakeChanges implements Changes {
+        private final String name;
+        private final Predicate<StateDelta> concern;
+        private @Nullable Change pending;
+        private boolean closed;
+
+        FakeChanges(String name, Predicate<StateDelta> concern) {
+            this.name = name;
+            this.concern = concern;
+        }
+
+        synchronized boolean isClosed() {
+            return closed;
+        }
+
+        synchronized void offer(ClusterState state, StateDelta delta) {
+            if (!concern.test(delta)) {
+                return;
+            }
+            Change before = pending;
+            pending = new Change(state, before == null ? delta : before.delta().merge(delta));
+            notifyAll();
+        }
+
+        @Override
+        public Optional<Change> next() throws InterruptedException {
+            return next(Duration.ofHours(1));
+        }
+
+        @Override
+        public synchronized Optional<Change> next(Duration timeout) throws InterruptedException {
+            long deadline = System.nanoTime() + timeout.toNanos();
+            while (pending == null && !closed) {
+                long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+                if (left <= 0) {
+                    return Optional.empty();
+                }
+                wait(left);
+            }
+            Optional<Change> taken = Optional.ofNullable(pending);
+            pending = null;
+            return taken;
+        }
+
+        @Override
+        public synchronized void close() {
+            closed = true;
+            notifyAll();
+        }
+    }
+}

@@ -1,0 +1,352 @@
+package dev.mure.manager.api.common;
+
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.ExplainCalls;
+import dev.mure.manager.api.control.Forecaster;
+import dev.mure.manager.api.control.StreamCalls;
+import dev.mure.manager.api.control.importing.ImportCalls;
+import dev.mure.manager.api.control.event.EventWatches;
+import dev.mure.manager.api.control.node.LeaveActions;
+import dev.mure.manager.api.control.node.LeaveSwarm;
+import dev.mure.manager.api.control.node.NodeCalls;
+import dev.mure.manager.api.control.node.NodeViews;
+import dev.mure.manager.api.control.object.FileCalls;
+import dev.mure.manager.api.control.object.NetworkCalls;
+import dev.mure.manager.api.control.object.VolumeCalls;
+import dev.mure.manager.api.control.overview.ClusterWatches;
+import dev.mure.manager.api.control.service.ServiceCalls;
+import dev.mure.manager.api.control.service.ServiceWatches;
+import dev.mure.manager.api.control.stack.StackCalls;
+import dev.mure.manager.api.control.swarm.DescribeSwarm;
+import dev.mure.manager.api.control.swarm.SwarmCalls;
+import dev.mure.manager.api.control.trust.ClientCertificates;
+import dev.mure.manager.api.control.trust.EncryptionKeys;
+import dev.mure.manager.api.control.trust.JoinTokens;
+import dev.mure.manager.api.control.trust.TrustCalls;
+import dev.mure.manager.api.control.usage.UsageCalls;
+import dev.mure.manager.api.control.usage.UsageQuery;
+import dev.mure.manager.api.enrolment.EnrolmentService;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.api.forwarding.LeaderClient;
+import dev.mure.manager.api.forwarding.LeaderChangeSignal;
+import dev.mure.manager.api.forwarding.LeaderReads;
+import dev.mure.manager.api.forwarding.ManagerChannels;
+import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.api.forwarding.ReadIndex;
+import dev.mure.manager.api.grpc.AccessControl;
+import dev.mure.manager.api.grpc.GrpcServer;
+import dev.mure.manager.api.grpc.RequestLimits;
+import dev.mure.manager.api.peer.LeaderReporter;
+import dev.mure.manager.api.peer.PeerService;
+import dev.mure.manager.api.streams.AgentStreams;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.replication.leader.RouteAcks;
+import dev.mure.manager.replication.encryption.KeyRing;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.v1.AdmitManagerRequest;
+import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.ManagerRole;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.ReleaseManagerRequest;
+import dev.mure.v1.SetManagerRole;
+import io.grpc.ManagedChannel;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** A manager with everything of its gRPC door that is real, over a state and a leader loop that are not. */
+public final class InMemoryManager implements AutoCloseable {
+
+    public static final String CLUSTER_ID = "0cluster00000000000000000";
+
+    /** The data keys of all. */
+    public static final KeyRing KEYS = KeyRing.fresh(CLUSTER_ID, 2, new Random(3));
+
+    /** Of the one cluster that all of them belong to. */
+    public static final TestTrust TRUST = new TestTrust(CLUSTER_ID);
+
+    public final String id;
+    public final FakeState state;
+    public final ImmediateDecisions decisions;
+    private final RouteAcks routes = new RouteAcks();
+    public final FakeLeadership leadership = new FakeLeadership();
+    public final FakeQuorum quorum = new FakeQuorum();
+    public final FakeDeparture departure;
+    public final Set<String> voters = ConcurrentHashMap.newKeySet();
+    public final List<AdmitManagerRequest> admitted = new ArrayList<>();
+    public final LeaderClient link;
+    public final LeaderReporter reports;
+    public final ServiceWatches watches;
+    public final EventWatches events;
+    public final ClusterWatches overview;
+    public final List<ServerServiceDefinition> services;
+    private final ManagerChannels channels;
+    private final GrpcServer door;
+
+    /** What agents answer; nobody does unless a test says otherwise. */
+    public volatile AgentQueries agents = (nodeId, question, timeout) -> {
+        throw Status.UNAVAILABLE.withDescription("no agent of " + nodeId).asException();
+    };
+
+    private AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
+            throws StatusException, InterruptedException {
+        return agents.ask(nodeId, question, timeout);
+    }
+
+    /** Who leads, as the test says. */
+    public static final class FakeLeadership implements KnownLeader {
+        public volatile Optional<String> leader = Optional.empty();
+
+        @Override
+        public Optional<String> leaderId() {
+            return leader;
+        }
+
+        @Override
+        public long term() {
+            return 7;
+        }
+
+        @Override
+        public boolean hears(String nodeId) {
+            return !nodeId.equals("silent");
+        }
+    }
+
+    /** What a manager that leaves does, noted. */
+    public static final class FakeDeparture implements LeaveActions {
+        public volatile boolean begun;
+        public volatile boolean last;
+        public volatile Optional<String> obstacle = Optional.empty();
+        public volatile Runnable handingOver = () -> {};
+        public final List<String> done = new CopyOnWriteArrayList<>();
+
+        @Override
+        public void begin() {
+            begun = true;
+        }
+
+        @Override
+        public boolean last() {
+            return last;
+        }
+
+        @Override
+        public Optional<String> obstacle() {
+            return obstacle;
+        }
+
+        @Override
+        public void handOver() {
+            done.add("hand over");
+            handingOver.run();
+        }
+
+        @Override
+        public void end() {
+            done.add("end");
+        }
+    }
+
+    /** Who answers, as the test says. */
+    public static final class FakeQuorum implements Quorum {
+        public volatile Optional<String> lost = Optional.empty();
+        public volatile Optional<Instant> leaderlessSince = Optional.empty();
+        /** Why nobody may be released; empty if everybody may. */
+        public volatile String removal = "";
+
+        @Override
+        public Optional<String> lost() {
+            return lost;
+        }
+
+        @Override
+        public Optional<Instant> leaderlessSince() {
+            return leaderlessSince;
+        }
+
+        @Override
+        public Optional<Instant> silentSince(String nodeId) {
+            return nodeId.equals("silent") ? Optional.of(Instant.EPOCH) : Optional.empty();
+        }
+    }
+
+    /** A manager whose door is open on a free port of loopback. Requests wait that long for a leader. */
+    public InMemoryManager(String id, FakeState state, Duration timeout) throws IOException {
+        this(id, state, timeout, 0);
+    }
+
+    public InMemoryManager(String id, FakeState state, Duration patience, int port) throws IOException {
+        this.id = id;
+        this.state = state;
+        NodeTls tls = new NodeTls(TRUST.credentials(id, NodeRole.MANAGER));
+        channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
+        decisions = new ImmediateDecisions(state);
+        link = new LeaderClient(id, leadership, state, channels);
+        reports = new LeaderReporter(decisions, link, routes);
+        ReadIndex readIndex = timeout -> {
+            if (!decisions.leading()) {
+                throw new NotLeadingException("told so by the test");
+            }
+            return state.current().index();
+        };
+        LeaderChangeSignal news = new LeaderChangeSignal();
+        LeaderReads reads = new LeaderReads(decisions, readIndex, link, news, state, quorum, patience);
+        watches = new ServiceWatches(state, reads, quorum, 3);
+        overview = new ClusterWatches(id, reads, leadership, quorum, Duration.ofMillis(20));
+        events = new EventWatches(state, reads, InstantSource.system());
+        AtomicInteger next = new AtomicInteger();
+        IdSource ids = () -> "%025d".formatted(next.incrementAndGet());
+        Membership membership = new Membership() {
+            @Override
+            public String groupId() {
+                return "group";
+            }
+
+            @Override
+            public String peerId() {
+                return "fake-peer";
+            }
+
+            @Override
+            public long term() {
+                return 7;
+            }
+
+            @Override
+            public void admit(AdmitManagerRequest request, Duration timeout) {
+                admitted.add(request);
+            }
+
+            @Override
+            public List<String> votersOf(String nodeId) {
+                return voters.stream().filter(peer -> peer.startsWith(nodeId + "-")).toList();
+            }
+
+            @Override
+            public boolean votes(String raftPeerId) {
+                return voters.contains(raftPeerId);
+            }
+
+            @Override
+            public void release(String raftPeerId, Duration timeout) throws RejectedException {
+                if (!quorum.removal.isEmpty()) {
+                    throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, quorum.removal);
+                }
+                voters.remove(raftPeerId);
+            }
+        };
+        departure = new FakeDeparture();
+        LeaveSwarm leave = new LeaveSwarm(ReleaseManagerRequest.newBuilder().setClusterId(CLUSTER_ID).setNodeId(id)
+                .setRaftPeerId(id + "-1").build(), departure, decisions, state, link, quorum);
+        AgentStreams streams = new AgentStreams(id, state, this::ask, ids);
+        Forecaster forecasts = new Forecaster(decisions);
+        ServerServiceDefinition control = ControlMethods.of(decisions, reads,
+                new ServiceCalls(forecasts, reads, ids, state::nowMillis, watches, this::ask),
+                new StackCalls(decisions, reads, ids, state::nowMillis, this::ask),
+                new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state),
+                new UsageCalls(state, new UsageQuery(state, this::ask, () -> state.nowMillis() * 1_000_000)),
+                new ImportCalls(ids, state::nowMillis),
+                new NodeCalls(decisions, forecasts, new NodeViews(id, leadership, link, quorum), leadership, membership,
+                        leave),
+                new SwarmCalls(reads, leadership, leave, new DescribeSwarm(link,
+                        () -> GetSwarmStatusResponse.newBuilder().setClusterId("seen by " + id).build())),
+                new TrustCalls(decisions, state::nowMillis, new JoinTokens(id, new Random(1)),
+                        new ClientCertificates(TRUST.random, InstantSource.system()),
+                        new EncryptionKeys(() -> KEYS, new Random(2))),
+                new StreamCalls(state, streams), events, overview,
+                new ExplainCalls(reads, state::nowMillis, quorum));
+        PeerService peer = new PeerService(decisions, state, readIndex, membership,
+                () -> KEYS, this::ask, routes);
+        LeaderForwarding forwarding = new LeaderForwarding(decisions, link, news, quorum, patience);
+        services = List.of(ServerInterceptors.intercept(control, forwarding, new RequestLimits()),
+                ServerInterceptors.intercept(peer, forwarding),
+                ServerInterceptors.intercept(
+                        new EnrolmentService(decisions, TRUST.random, InstantSource.system()), forwarding));
+        door = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), GrpcTls.server(tls),
+                new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty, services);
+        door.start();
+    }
+
+    public String address() {
+        return "127.0.0.1:" + door.port();
+    }
+
+    /** A connection to this manager on which it shows its own certificate. */
+    public ManagedChannel connect() {
+        return connectAs(id);
+    }
+
+    /** A connection to this manager on which that manager's certificate is shown. */
+    public ManagedChannel connectAs(String managerId) {
+        NodeTls node = new NodeTls(TRUST.credentials(managerId, NodeRole.MANAGER));
+        return NettyChannelBuilder.forTarget("dns:///" + address()).sslContext(GrpcTls.client(node)).build();
+    }
+
+    public int openWatches() {
+        return watches.open();
+    }
+
+    /** Makes the cluster, with this manager in it and leading. */
+    public void initialise() {
+        state.apply(Mutation.newBuilder()
+                .setPutCluster(Cluster.newBuilder().setId(CLUSTER_ID).setEpoch(1).setTrust(TRUST.inState()))
+                .build());
+        listManager(this);
+        leadership.leader = Optional.of(id);
+    }
+
+    /** Lists a manager in the state, with its door's address. */
+    public void listManager(InMemoryManager other) {
+        state.apply(
+                Mutation.newBuilder()
+                        .setPutNode(PutNode.newBuilder()
+                                .setId(other.id)
+                                .setName("host-" + other.id)
+                                .setAvailability(Node.Availability.ACTIVE))
+                        .build(),
+                Mutation.newBuilder()
+                        .setSetManagerRole(SetManagerRole.newBuilder()
+                                .setNodeId(other.id)
+                                .setRole(ManagerRole.newBuilder()
+                                        .setRaftPeerId(other.id + "-1")
+                                        .setGrpcAddress(other.address())
+                                        .setFeatureLevel(FeatureLevel.OWN)))
+                        .build());
+    }
+
+    @Override
+    public void close() {
+        watches.close();
+        events.close();
+        overview.close();
+        door.close();
+        channels.close();
+    }
+}

@@ -1,0 +1,82 @@
+package dev.mure.manager.api.common;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import java.util.List;
+import java.util.Random;
+
+/** Messages of any type with random fields: right in form, and in nothing else. */
+public final class RandomMessages {
+
+    private static final int DEEPEST = 6;
+    private static final List<String> TEXTS =
+            List.of("", "web", "s1", "0123456789abcdefghijklmno", "A=1", "redis:3.0.6",
+                    "node.role==worker", "/", "\0", "x".repeat(5_000), "é🂡", "../..", "-1", "CMD", "NONE", "SIGTERM",
+                    "m1", "n1");
+    private static final List<Long> NUMBERS =
+            List.of(0L, 1L, -1L, 2L, 100L, 1_000_000_000L, 1L << 20, (long) Integer.MAX_VALUE,
+                    (long) Integer.MIN_VALUE, Long.MAX_VALUE, Long.MIN_VALUE);
+    private static final List<Double> FRACTIONS =
+            List.of(0.0, -0.0, 0.5, 1.0, -1.0, Double.NaN, Double.POSITIVE_INFINITY, Double.MAX_VALUE,
+                    Double.MIN_VALUE);
+
+    private final Random random;
+
+    public RandomMessages(Random random) {
+        this.random = random;
+    }
+
+    /** One like the prototype. */
+    public Message like(Message prototype) {
+        return like(prototype, 0);
+    }
+
+    private Message like(Message prototype, int depth) {
+        Message.Builder builder = prototype.newBuilderForType();
+        for (FieldDescriptor field : prototype.getDescriptorForType().getFields()) {
+            if (random.nextInt(3) == 0) {
+                continue;
+            }
+            boolean message = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
+            if (message && depth >= DEEPEST) {
+                continue;
+            }
+            for (int i = field.isRepeated() ? random.nextInt(4) : 1; i > 0; i--) {
+                Object value = message ? like(builder.newBuilderForField(field).build(), depth + 1) : value(field);
+                if (field.isRepeated()) {
+                    builder.addRepeatedField(field, value);
+                } else {
+                    builder.setField(field, value);
+                }
+            }
+        }
+        return builder.build();
+    }
+
+    private Object value(FieldDescriptor field) {
+        return switch (field.getJavaType()) {
+            case INT -> any(NUMBERS).intValue();
+            case LONG -> any(NUMBERS);
+            case FLOAT -> any(FRACTIONS).floatValue();
+            case DOUBLE -> any(FRACTIONS);
+            case BOOLEAN -> random.nextBoolean();
+            case STRING -> any(TEXTS);
+            case BYTE_STRING -> ByteString.copyFromUtf8(any(TEXTS));
+            case ENUM -> enumValue(field);
+            case MESSAGE -> throw new IllegalArgumentException("not a single value: " + field);
+        };
+    }
+
+    /** Those that this build does not know too. */
+    private EnumValueDescriptor enumValue(FieldDescriptor field) {
+        return random.nextInt(10) == 0
+                ? field.getEnumType().findValueByNumberCreatingIfUnknown(99)
+                : any(field.getEnumType().getValues());
+    }
+
+    private <T> T any(List<T> list) {
+        return list.get(random.nextInt(list.size()));
+    }
+}

@@ -1,0 +1,23 @@
+package dev.mure.manager.api.common;
+
+import com.google.protobuf.Duration;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
+
+/** Specs to begin a test with. */
+public final class SpecSamples {
+
+    private SpecSamples() {}
+
+    public static ServiceSpec redis(String name, String image) {
+        return ServiceSpec.newBuilder()
+                .setName(name)
+                .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage(image)))
+                .build();
+    }
+
+    public static Duration seconds(long seconds) {
+        return Duration.newBuilder().setSeconds(seconds).build();
+    }
+}

@@ -1,0 +1,24 @@
+package dev.mure.manager.api.common;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.concurrent.RejectedExecutionException;
+import org.junit.jupiter.api.Test;
+
+class StreamThreadTest {
+
+    @Test
+    void anAnswerThatOutlivesTheServerEndsQuietly() {
+        assertThatCode(StreamThread.untilTheServerEnds(() -> {
+            throw new RejectedExecutionException("event executor terminated");
+        })::run).doesNotThrowAnyException();
+    }
+
+    @Test
+    void aMistakeIsNotHidden() {
+        assertThatThrownBy(StreamThread.untilTheServerEnds(() -> {
+            throw new IllegalStateException("a mistake");
+        })::run).hasMessage("a mistake");
+    }
+}

@@ -1,0 +1,77 @@
+package dev.mure.manager.api.common;
+
+import dev.mure.trust.RootCertificate;
+import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+
+/** An operator with a certificate, as any TLS client may use it. */
+public record TestOperator(KeyPair keys, X509Certificate certificate, RootCertificate root) {
+
+    public static KeyPair newKeys() {
+        try {
+            KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+            generator.initialize(new ECGenParameterSpec("secp256r1"));
+            return generator.generateKeyPair();
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** For the JDK's TLS. */
+    public SSLContext jdk() {
+        try {
+            return jdk(trust().getTrustManagers());
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** The same, accepting whom others say. */
+    public SSLContext jdk(TrustManager... accepted) {
+        try {
+            SSLContext context = SSLContext.getInstance("TLSv1.3");
+            KeyManagerFactory own = KeyManagerFactory.getInstance("PKIX");
+            KeyStore store = KeyStore.getInstance("PKCS12");
+            store.load(null, null);
+            store.setKeyEntry("operator", keys.getPrivate(), new char[0], new Certificate[]{certificate});
+            own.init(store, new char[0]);
+            context.init(own.getKeyManagers(), accepted, null);
+            return context;
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** For gRPC. */
+    public SslContext grpc() {
+        try {
+            return GrpcSslContexts.forClient()
+                    .keyManager(keys.getPrivate(), certificate)
+                    .trustManager(trust())
+                    .build();
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private TrustManagerFactory trust() throws GeneralSecurityException, IOException {
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        store.setCertificateEntry("root", root.certificate());
+        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init(store);
+        return trust;
+    }
+}

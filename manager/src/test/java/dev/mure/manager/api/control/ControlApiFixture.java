@@ -1,0 +1,77 @@
+package dev.mure.manager.api.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.CreateServiceResponse;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+
+/** A manager whose API is called through a real gRPC door. */
+abstract class ControlApiFixture {
+
+    private final Duration timeout;
+    InMemoryManager manager;
+    private ManagedChannel channel;
+    ControlGrpc.ControlBlockingStub control;
+
+    /** Calls wait so long for a leader and for its decision. */
+    ControlApiFixture(Duration timeout) {
+        this.timeout = timeout;
+    }
+
+    ControlApiFixture() {
+        this(Duration.ofSeconds(5));
+    }
+
+    @BeforeEach
+    final void open() throws IOException {
+        manager = new InMemoryManager("m1", new FakeState(), timeout);
+        manager.initialise();
+        channel = manager.connect();
+        control = ControlGrpc.newBlockingStub(channel);
+    }
+
+    @AfterEach
+    final void close() {
+        channel.shutdownNow();
+        manager.close();
+    }
+
+    CreateServiceResponse create(ServiceSpec spec) {
+        return control.createService(CreateServiceRequest.newBuilder().setSpec(spec).build());
+    }
+
+    /** Updates the only service. */
+    UpdateServiceResponse update(ServiceSpec spec) {
+        String name = manager.state.current().services().iterator().next().getName();
+        return control.updateService(UpdateServiceRequest.newBuilder()
+                .setService(name)
+                .setSpecVersion(version(name))
+                .setSpec(spec)
+                .build());
+    }
+
+    long version(String name) {
+        return manager.state.current().serviceByName(name).orElseThrow().getSpecVersion();
+    }
+
+    static void assertRefused(Runnable call, Status.Code code, String... lines) {
+        StatusRuntimeException refusal = catchThrowableOfType(StatusRuntimeException.class, call::run);
+        assertThat(refusal).isNotNull();
+        assertThat(refusal.getStatus().getCode()).isEqualTo(code);
+        assertThat(refusal.getStatus().getDescription()).contains(lines).hasLineCount(1);
+    }
+}

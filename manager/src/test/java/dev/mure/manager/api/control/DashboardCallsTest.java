@@ -1,0 +1,294 @@
+package dev.mure.manager.api.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.MethodDescriptor;
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.state.store.StateDelta;
+import dev.mure.trust.NodeRole;
+import dev.mure.v1.AbortRollout;
+import dev.mure.v1.Cell;
+import dev.mure.v1.Consistency;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.ControlRolloutRequest;
+import dev.mure.v1.Difference;
+import dev.mure.v1.GetCallerRequest;
+import dev.mure.v1.GetCallerResponse;
+import dev.mure.v1.Group;
+import dev.mure.v1.ListRevisionsRequest;
+import dev.mure.v1.ListTasksRequest;
+import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.Node;
+import dev.mure.v1.OperatorRole;
+import dev.mure.v1.PlanNodeUpdateRequest;
+import dev.mure.v1.PlanRolloutRequest;
+import dev.mure.v1.PlanUpdateResponse;
+import dev.mure.v1.PlannedDeparture;
+import dev.mure.v1.PromoteRollout;
+import dev.mure.v1.ResumeRollout;
+import dev.mure.v1.RevisionView;
+import dev.mure.v1.RollbackServiceRequest;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.Share;
+import dev.mure.v1.StepRollout;
+import dev.mure.v1.TaskView;
+import dev.mure.v1.UpdateNodeRequest;
+import dev.mure.v1.WatchClusterRequest;
+import dev.mure.v1.WatchClusterResponse;
+import dev.mure.v1.WatchServiceRequest;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What pages and other dashboards call, through a real gRPC door, over a state that the planners have made. */
+@Timeout(120)
+class DashboardCallsTest extends ControlApiFixture {
+
+    private static final String LOST = "2 of 3 managers are unreachable";
+
+    private final Scenario web = Scenario.nodes(2).create("v1", 4).settleFor(10_000);
+
+    /** The manager has applied all that happened. */
+    private void applied(Scenario cluster) {
+        manager.state.advance(Duration.ofMillis(cluster.now() - manager.state.nowMillis()));
+        manager.state.set(cluster.state(), StateDelta.RESTORED);
+    }
+
+    private void atCanary() {
+        applied(web.policy(policy -> policy.setCanary(Share.newBuilder().setCount(1))
+                .addPauseAfter(Share.newBuilder().setCount(3))).update("v2").settleFor(10_000));
+    }
+
+    private void loseQuorum() {
+        manager.decisions.leading(false);
+        manager.leadership.leader = Optional.empty();
+        manager.quorum.leaderlessSince = Optional.of(Instant.ofEpochSecond(77));
+        manager.quorum.lost = Optional.of(LOST);
+    }
+
+    private static <R> R next(Iterator<R> stream, Predicate<R> wanted) {
+        return Stream.generate(stream::next).filter(wanted).findFirst().orElseThrow();
+    }
+
+    // ---- the cluster
+
+    private Iterator<WatchClusterResponse> watchCluster() {
+        return control.watchCluster(WatchClusterRequest.getDefaultInstance());
+    }
+
+    @Test
+    void theClusterComesWholeThenWhatChangedAndSignsOfLife() {
+        applied(web);
+        Iterator<WatchClusterResponse> watch = watchCluster();
+        WatchClusterResponse first = watch.next();
+        assertThat(first.getWhole()).isTrue();
+        assertThat(first.getNodesCount()).isEqualTo(2);
+        assertThat(first.getCluster().getRunningTasks()).isEqualTo(4);
+        assertThat(watch.next()).isEqualTo(
+                first.toBuilder().clearWhole().clearServices().clearNodes().clearCluster().build());
+
+        atCanary();
+
+        WatchClusterResponse changed = next(watch, message -> message.getServicesCount() > 0);
+        assertThat(changed.getServices(0).getGroup()).isEqualTo(Group.GROUP_WAITS);
+        assertThat(changed.getCluster().getWaiting()).isEqualTo(1);
+        assertThat(changed.getIndex()).isEqualTo(web.state().index());
+    }
+
+    @Test
+    void withoutALeaderTheClusterIsShownAsStale() {
+        loseQuorum();
+        Iterator<WatchClusterResponse> watch = watchCluster();
+        WatchClusterResponse first = watch.next();
+        assertThat(first.getStale()).isTrue();
+        assertThat(first.getStaleness().getReason()).isEqualTo(LOST);
+        assertThat(first.getStaleness().getNoLeaderSince().getSeconds()).isEqualTo(77);
+        assertThat(first.getCluster().getExplanations(0).getCause()).isEqualTo("quorum-lost");
+        assertThat(first.getCluster().getManagers(0).getLeader()).isFalse();
+
+        manager.quorum.lost = Optional.empty();
+        manager.quorum.leaderlessSince = Optional.empty();
+        manager.leadership.leader = Optional.of("m1");
+
+        assertThat(next(watch, message -> message.getCluster().getManagersList().stream()
+                .anyMatch(one -> one.getLeader() && one.getSelf())).getStale()).isFalse();
+    }
+
+    @Test
+    void aWatchEndsWithItsClientOrItsManager() {
+        Context.CancellableContext context = Context.current().withCancellation();
+        context.run(() -> watchCluster().next());
+        context.cancel(null);
+        await().atMost(Duration.ofMinutes(1)).until(() -> manager.overview.open() == 0);
+
+        Iterator<WatchClusterResponse> watch = watchCluster();
+        manager.overview.close();
+        assertRefused(() -> next(watch, _ -> false), Status.Code.UNAVAILABLE, "this manager is stopping");
+    }
+
+    @Test
+    void theCallerIsToldWhoItIsWithoutALeaderToo() {
+        loseQuorum();
+        ManagedChannel reader = NettyChannelBuilder.forTarget("dns:///" + manager.address())
+                .sslContext(InMemoryManager.TRUST.operator("ann", dev.mure.trust.OperatorRole.READ_ONLY).grpc())
+                .overrideAuthority(NodeRole.MANAGER.unit()).build();
+        try {
+            assertThat(ControlGrpc.newBlockingStub(reader).getCaller(GetCallerRequest.getDefaultInstance())).isEqualTo(
+                    GetCallerResponse.newBuilder().setName("ann").setRole(OperatorRole.OPERATOR_ROLE_READ_ONLY)
+                            .build());
+        } finally {
+            reader.shutdownNow();
+        }
+        assertThat(control.getCaller(GetCallerRequest.getDefaultInstance()).getRole())
+                .isEqualTo(OperatorRole.OPERATOR_ROLE_ADMIN);
+    }
+
+    // ---- a service
+
+    private Iterator<ServiceProgress> watchChanges() {
+        return control.watchService(WatchServiceRequest.newBuilder().setService("web").setChanges(true)
+                .setConsistency(Consistency.CONSISTENCY_STALE).build());
+    }
+
+    @Test
+    void aServiceComesWholeThenWhatChanged() {
+        applied(web);
+        Iterator<ServiceProgress> watch = watchChanges();
+        ServiceProgress first = watch.next();
+        assertThat(first.getPartial()).isFalse();
+        assertThat(first.getTasksList()).extracting(TaskView::getCell).hasSize(4).containsOnly(Cell.CELL_RUNS);
+
+        applied(web.scale(3).settle());
+        ServiceProgress fewer = next(watch, ServiceProgress::hasService);
+        assertThat(fewer.getPartial()).isTrue();
+        assertThat(fewer.getTasksList()).isEmpty();
+        assertThat(fewer.getRemovedSlotsList()).containsExactly(4);
+        assertThat(fewer.getSummary().getDesired()).isEqualTo(3);
+
+        atCanary();
+        ServiceProgress paused = next(watch, ServiceProgress::hasCourse);
+        assertThat(paused.getCourse().getSlotsCount()).isEqualTo(3);
+        assertThat(paused.getRollout().getPausedAt()).isEqualTo(web.rollout().getPausedAt());
+        assertThat(paused.getRollout().getRollout().getSlotsList()).isEmpty();
+    }
+
+    @Test
+    void aServiceIsWatchedWithoutALeaderAndGivesSignsOfLife() {
+        applied(web);
+        loseQuorum();
+        Iterator<ServiceProgress> watch = watchChanges();
+        assertThat(watch.next().getStaleness().getReason()).isEqualTo(LOST);
+
+        ServiceProgress alive = watch.next();
+        assertThat(alive.getStale()).isTrue();
+        assertThat(alive.hasService() || alive.hasSummary() || alive.getTasksCount() > 0).isFalse();
+    }
+
+    // ---- lists
+
+    @Test
+    void listsSayWhenTheyWereMadeAndHistoryHasNoCell() {
+        atCanary();
+        ListTasksResponse tasks = control.listTasks(ListTasksRequest.getDefaultInstance());
+        assertThat(tasks.getClockMillis()).isEqualTo(web.now());
+        assertThat(tasks.getNow()).isEqualTo(StateTime.wallTime(web.state(), web.now()));
+        assertThat(tasks.getTasksList()).extracting(TaskView::getCell).containsExactly(Cell.CELL_RUNS,
+                Cell.CELL_UNSPECIFIED, Cell.CELL_OLDER, Cell.CELL_OLDER, Cell.CELL_OLDER);
+
+        List<Descriptor> lists = ListTasksRequest.getDescriptor().getFile().findServiceByName("Control").getMethods()
+                .stream().filter(method -> method.getName().startsWith("List")).map(MethodDescriptor::getOutputType)
+                .toList();
+        assertThat(lists).isNotEmpty().allMatch(
+                list -> list.findFieldByName("clock_millis") != null && list.findFieldByName("now") != null);
+    }
+
+    @Test
+    void revisionsSayWhatTheyChanged() {
+        applied(web.update(spec -> {
+            spec.getContainerBuilder().setImage("v2").addEnv("MODE=fast");
+            return spec;
+        }));
+        assertThat(control.listRevisions(ListRevisionsRequest.newBuilder().setService("web").build())
+                .getRevisionsList()).extracting(RevisionView::getPrevious, RevisionView::getChangesList)
+                .containsExactly(tuple(1L, List.of(
+                        Difference.newBuilder().setField("task.container.image").setBefore("v1").setAfter("v2").build(),
+                        Difference.newBuilder().setField("task.container.env.MODE").setAfter("fast").build())),
+                        tuple(0L, List.of()));
+    }
+
+    // ---- plans
+
+    private PlanUpdateResponse plan(ControlRolloutRequest.Builder control) {
+        return this.control.planRollout(PlanRolloutRequest.newBuilder().setControl(control.setService("web")).build());
+    }
+
+    private static String waves(PlanUpdateResponse plan) {
+        return plan.getWavesList().stream()
+                .map(wave -> (wave.getSlots(0).getSlot() + " " + wave.getPause()).strip())
+                .collect(Collectors.joining(", "));
+    }
+
+    @Test
+    void everyWordToARolloutHasAPlanThatChangesNothing() {
+        atCanary();
+        assertThat(waves(plan(ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance()))))
+                .isEqualTo("2, 3, 4");
+        assertThat(waves(plan(ControlRolloutRequest.newBuilder().setResume(ResumeRollout.getDefaultInstance()))))
+                .isEqualTo("2, 3 stage, 4");
+
+        PlanUpdateResponse step =
+                plan(ControlRolloutRequest.newBuilder().setStep(StepRollout.newBuilder().setSlots(1)));
+        assertThat(waves(step)).isEqualTo("2 step");
+        assertThat(step.getSlotsStaying()).isEqualTo(2);
+        assertThat(step.hasEstimate()).isTrue();
+
+        PlanUpdateResponse abort = plan(ControlRolloutRequest.newBuilder().setAbort(AbortRollout.getDefaultInstance()));
+        assertThat(waves(abort)).isEqualTo("1");
+        assertThat(abort.getRevision()).isEqualTo(1);
+        assertThat(abort.getDifferencesList()).containsExactly("task.container.image: v2 -> v1");
+        assertThat(control.planRollout(PlanRolloutRequest.newBuilder()
+                .setRollback(RollbackServiceRequest.newBuilder().setService("web")).build())).isEqualTo(abort);
+
+        assertThat(manager.decisions.transactions()).isEmpty();
+    }
+
+    @Test
+    void aPlanIsRefusedAsItsDeedWouldBe() {
+        applied(web);
+        assertRefused(() -> plan(ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance())),
+                Status.Code.FAILED_PRECONDITION, "service web has no paused rollout that could be promoted");
+        assertRefused(() -> control.planRollout(PlanRolloutRequest.getDefaultInstance()), Status.Code.INVALID_ARGUMENT,
+                "change: say what is to be planned");
+        assertRefused(() -> drain("n9"), Status.Code.NOT_FOUND, "n9");
+    }
+
+    private List<PlannedDeparture> drain(String node) {
+        return control.planNodeUpdate(PlanNodeUpdateRequest.newBuilder()
+                .setUpdate(UpdateNodeRequest.newBuilder().setNode(node).setAvailability(Node.Availability.DRAIN))
+                .build()).getTasksList();
+    }
+
+    @Test
+    void aDrainHasAPlan() {
+        applied(web);
+        assertThat(drain("n1")).extracting(PlannedDeparture::getName, PlannedDeparture::getToNodeName)
+                .containsExactly(tuple("web.1", "n2"), tuple("web.3", "n2"));
+        assertThat(manager.decisions.transactions()).isEmpty();
+    }
+}

@@ -1,0 +1,222 @@
+package dev.mure.manager.api.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.features.NewFields;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.control.object.CreateNetwork;
+import dev.mure.manager.api.control.object.RemoveNetwork;
+import dev.mure.manager.api.control.service.CreateService;
+import dev.mure.manager.api.control.service.RequestLogin;
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.control.service.RemoveService;
+import dev.mure.manager.api.control.service.RollbackService;
+import dev.mure.manager.api.control.service.UpdateService;
+import dev.mure.manager.planning.AgentCompatibility;
+import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.CreateNetworkRequest;
+import dev.mure.v1.DesiredState;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Network;
+import dev.mure.v1.NetworkAttachment;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.RollbackServiceRequest;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateServiceRequest;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Which networks services can be in, and by which names. */
+class ServiceNetworksTest {
+
+    private final FakeState state = new FakeState();
+
+    @BeforeEach
+    void make() throws RejectedException {
+        state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
+        for (String name : List.of("shop", "back")) {
+            decide(new CreateNetwork("id-of-" + name, CreateNetworkRequest.newBuilder().setName(name).build()));
+        }
+    }
+
+    private <R> R decide(Decision<R> decision) throws RejectedException {
+        var decided = decision.decide(state.current(), state.current().clockMillis());
+        state.apply(decided.mutations().toArray(Mutation[]::new));
+        return decided.answer();
+    }
+
+    /** @param networks {@code NAME[,ALIAS…]} */
+    private static ServiceSpec spec(String name, String... networks) {
+        ServiceSpec.Builder spec = SpecSamples.redis(name, "redis:3.0.6").toBuilder();
+        for (String network : networks) {
+            List<String> words = List.of(network.split(",", -1));
+            spec.getTaskBuilder().addNetworks(NetworkAttachment.newBuilder().setTarget(words.getFirst())
+                    .addAllAliases(words.subList(1, words.size())));
+        }
+        return spec.build();
+    }
+
+    private List<String> create(ServiceSpec spec) throws RejectedException {
+        return decide(new CreateService("id-of-" + spec.getName(), spec, new RequestLogin(Optional.empty()),
+                ResolvedImage.NONE)).getWarningsList();
+    }
+
+    private void update(String name, String... networks) throws RejectedException {
+        decide(new UpdateService(UpdateServiceRequest.newBuilder().setService(name)
+                .setSpecVersion(service(name).getSpecVersion()).setSpec(spec(name, networks)).build(),
+                ResolvedImage.NONE));
+    }
+
+    private Service service(String name) {
+        return state.current().serviceByName(name).orElseThrow();
+    }
+
+    private List<NetworkAttachment> networks(String name) {
+        return state.current().currentRevision(service(name)).orElseThrow().getTask().getNetworksList();
+    }
+
+    private void refused(Decision<?> decision, String why) {
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(decision)).withMessage(why);
+    }
+
+    @Test
+    void builtInNetworksNeedNoObjectButANewAgent() throws Exception {
+        create(spec("batch", "none"));
+        create(spec("plain", "bridge", "shop"));
+
+        assertThat(networks("batch")).map(NetworkAttachment::getTarget).containsExactly("none");
+        assertThat(networks("plain")).map(NetworkAttachment::getTarget).containsExactly("bridge", "id-of-shop");
+        NewFields wanted = AgentCompatibility.wanted(spec("batch", "none").getTask());
+        NodeDescription.Builder agent = NodeDescription.newBuilder();
+        assertThat(AgentCompatibility.obstacle(agent.setFeatureLevel(9).build(), wanted)).isPresent();
+        assertThat(AgentCompatibility.obstacle(agent.setFeatureLevel(10).build(), wanted)).isEmpty();
+        assertThat(AgentCompatibility.obstacle(agent.addUnsupported("networks.target=none").build(), wanted)).isPresent();
+    }
+
+    @Test
+    void aSpecKeepsIdsInOrder() throws Exception {
+        create(spec("web", "Shop,www,api", "back"));
+        assertThat(networks("web")).containsExactly(
+                NetworkAttachment.newBuilder().setTarget("id-of-back").build(),
+                NetworkAttachment.newBuilder().setTarget("id-of-shop").addAliases("api").addAliases("www").build());
+        update("web", "id-of-back", "id-of-shop,www,api");
+        assertThat(service("web").getRevision()).as("the same").isEqualTo(1);
+        create(spec("proxy", "host"));
+        assertThat(networks("proxy")).extracting(NetworkAttachment::getTarget).containsExactly("host");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '~', value = {
+        "nowhere|network nowhere not found: 'mure network ls' shows those that there are",
+        "shop shop|network shop is given twice: give all its aliases at once",
+        "shop id-of-shop|network shop is given twice: give all its aliases at once",
+        "shop host|network host: tasks in the network of their node are in no other one: leave the others out",
+        "host,www|network host: no names are looked up there: leave out the aliases",
+        "shop,-a|network shop: alias \"-a\" is not a valid name: use letters, digits, '-' and '_',"
+                + " first and last a letter or digit",
+        "shop,tasks.a"
+                + "|network shop: alias tasks.a: names that begin with tasks. lead to single tasks: use another one",
+        "back shop,DB|alias db would hide service db in network shop: use another name"})
+    void badInputIsRefusedInOneLine(String networks, String why) throws Exception {
+        create(spec("db", "shop,new"));
+        create(spec("other", "back,db"));
+        refused(new CreateService("id", spec("web", networks.split(" ", -1)), new RequestLogin(Optional.empty()),
+                ResolvedImage.NONE), why);
+        refused(new CreateService("id", spec("new", "shop"), new RequestLogin(Optional.empty()), ResolvedImage.NONE),
+                "service new would be hidden in network shop, where service db has that alias: use another name");
+    }
+
+    @Test
+    void onePortOfAllNodesNeedsOneAddressOfTheService() throws Exception {
+        EndpointSpec dnsrr = EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.DNSRR).build();
+        refused(new CreateService("id", spec("web", "shop").toBuilder().setEndpoint(dnsrr.toBuilder()
+                .addPorts(IngressPort.newBuilder().setPublishedPort(8080).setTargetPort(80))).build(),
+                new RequestLogin(Optional.empty()), ResolvedImage.NONE),
+                "port 8080: ingress needs a virtual IP; use --endpoint-mode vip or mode=host");
+        create(spec("web", "shop").toBuilder().setEndpoint(dnsrr).build());
+        assertThat(service("web").getEndpoint()).isEqualTo(dnsrr);
+        create(spec("api", "shop").toBuilder()
+                .setEndpoint(EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.VIP)).build());
+        assertThat(service("api").hasEndpoint()).as("the default").isFalse();
+    }
+
+    @Test
+    void aSmallNetworkHasVirtualIpsForAFewServices() throws Exception {
+        decide(new CreateNetwork("small", CreateNetworkRequest.newBuilder().setName("small")
+                .setNetwork(Network.newBuilder().setSubnet("10.5.0.0/26")).build()));
+        for (int i = 1; i <= 6; i++) {
+            create(spec("s" + i, "small"));
+        }
+        ServiceSpec next = spec("s7", "small");
+        refused(new CreateService("id", next, new RequestLogin(Optional.empty()), ResolvedImage.NONE),
+                "network small has virtual IPs for 6 services, and all are in use: use the endpoint mode dnsrr, or"
+                        + " another network");
+        update("s6", "small,more");
+        create(next.toBuilder().setEndpoint(EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.DNSRR)).build());
+    }
+
+    @Test
+    void aNetworkStaysAsLongAsSomethingThatRunsNeedsIt() throws Exception {
+        create(spec("web", "shop"));
+        create(spec("api", "shop", "back"));
+        refused(new RemoveNetwork("shop"), "shop is used by services api, web");
+        refused(new RemoveNetwork("back"), "back is used by service api");
+        state.apply(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("t").setServiceId("id-of-api")
+                .setSlot(1).setRevision(1)
+                .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))).build());
+        update("api", "shop");
+        refused(new RemoveNetwork("back"), "back is used by service api");
+        decide(new RemoveService("api"));
+        state.apply(Mutation.newBuilder().setRemoveTask("t").build());
+        decide(new RemoveNetwork("back"));
+        assertThat(state.current().object("id-of-back")).isEmpty();
+    }
+
+    @Test
+    void noRollbackLeadsToANetworkThatIsGone() throws Exception {
+        create(spec("web", "back"));
+        state.apply(Mutation.newBuilder().setPutRevision(state.current().revision("id-of-web", 1).orElseThrow()
+                .toBuilder().setStable(true)).build());
+        update("web", "shop");
+        assertThat(Rollback.target(state.current(), service("web"))).isPresent();
+        decide(new RemoveNetwork("back"));
+        assertThat(Rollback.target(state.current(), service("web"))).isEmpty();
+        refused(new RollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(1).build()),
+                "revision 1 of service web can't run any more: its network of the id id-of-back was removed");
+    }
+
+    private static ServiceSpec inStack(String stack, String name, String... networks) {
+        return spec(stack + "_" + name, networks).toBuilder().addAllLabels(StackLabel.with(List.of(), stack)).build();
+    }
+
+    @Test
+    void anAliasThatIsTakenOutsideTheStackWarns() throws Exception {
+        assertThat(create(inStack("prod", "db", "shop,db"))).isEmpty();
+        assertThat(create(inStack("prod", "replica", "shop,db"))).as("shared within the stack").isEmpty();
+        assertThat(create(inStack("stage", "db", "back,db"))).as("in another network").isEmpty();
+        assertThat(create(inStack("test", "db", "shop,DB"))).containsExactly("alias DB is taken in network shop by"
+                + " prod_db and 1 more: callers reach any of them unless their own stack has one: call this service"
+                + " test_db");
+
+        create(spec("cache"));
+        assertThat(decide(new UpdateService(UpdateServiceRequest.newBuilder().setService("cache")
+                .setSpecVersion(service("cache").getSpecVersion()).setSpec(spec("cache", "back,db")).build(),
+                ResolvedImage.NONE)).getWarningsList()).singleElement().asString()
+                .startsWith("alias db is taken in network back by stage_db:");
+    }
+}

@@ -1,0 +1,205 @@
+package dev.mure.manager.api.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.GetUsageRequest;
+import dev.mure.v1.GetUsageResponse;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.NodeUsage;
+import dev.mure.v1.OpenSession;
+import dev.mure.v1.ServiceUsage;
+import dev.mure.v1.SetNodeState;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskUsage;
+import dev.mure.v1.TasksMeasured;
+import dev.mure.v1.Usage;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What tasks use, through a real gRPC door and agents that answer as a test says. */
+class UsageTest extends KnownServices {
+
+    private static final GetUsageRequest ALL = GetUsageRequest.getDefaultInstance();
+    private static final TaskState RUNNING = TaskState.TASK_STATE_RUNNING;
+
+    private final Queue<String> asked = new ConcurrentLinkedQueue<>();
+    private final Map<String, AgentQueries> odd = new ConcurrentHashMap<>();
+
+    @BeforeEach
+    void twoNodes() {
+        agent("n1", "beta", FeatureLevel.OWN);
+        agent("n2", "alpha", FeatureLevel.OWN);
+        agent("n3", "empty", FeatureLevel.OWN);
+        task("web10", "abc1", 10, 1, RUNNING, RUNNING, "n2");
+        task("web2", "abc1", 2, 1, RUNNING, RUNNING, "n1");
+        task("db1", "abc2", 1, 1, RUNNING, TaskState.TASK_STATE_STARTING, "n1");
+        task("ended", "abc2", 2, 1, RUNNING, TaskState.TASK_STATE_FAILED, "n3");
+        manager.agents = (nodeId, question, timeout) -> {
+            asked.add(nodeId);
+            return odd.getOrDefault(nodeId, (_, _, _) -> measured(nodeId, "")).ask(nodeId, question, timeout);
+        };
+    }
+
+    private void agent(String id, String name, int level) {
+        node(id, name);
+        manager.state.apply(Mutation.newBuilder()
+                .setOpenSession(OpenSession.newBuilder().setNodeId(id).setSessionId("s-" + id).setManagerId("m1")
+                        .setDescription(NodeDescription.newBuilder().setFeatureLevel(level)))
+                .build());
+    }
+
+    /** Each task of that node uses 100 bytes and a quarter of a core. */
+    private AgentAnswer measured(String nodeId, String trouble) {
+        TasksMeasured.Builder measured = TasksMeasured.newBuilder().setTrouble(trouble);
+        manager.state.current().tasksOnNode(nodeId).forEach(task -> measured.addTasksBuilder().setTaskId(task.getId())
+                .setMemoryBytes(100).setNanoCpus(250_000_000).setCpuNanos(7));
+        return AgentAnswer.newBuilder().setTasksMeasured(measured).build();
+    }
+
+    private static Usage usageOf(int tasks) {
+        return Usage.newBuilder().setMemoryBytes(100L * tasks).setNanoCpus(250_000_000L * tasks).setTasks(tasks)
+                .build();
+    }
+
+    @Test
+    void sumsAreByServiceAndNodeAndNeedNoLeader() {
+        manager.leadership.leader = Optional.empty();
+        manager.decisions.leading(false);
+        long index = manager.state.current().index();
+        assertThat(asked).isEmpty();
+
+        GetUsageResponse usage = control.getUsage(ALL);
+
+        assertThat(usage.getTotal()).isEqualTo(usageOf(3));
+        assertThat(usage.getServicesList()).extracting(ServiceUsage::getServiceName, ServiceUsage::getUsage)
+                .containsExactly(tuple("db", usageOf(1)), tuple("web", usageOf(2)));
+        assertThat(usage.getNodesList()).extracting(NodeUsage::getNodeName, NodeUsage::getUsage)
+                .containsExactly(tuple("alpha", usageOf(1)), tuple("beta", usageOf(2)));
+        assertThat(usage.getTasksList()).isEmpty();
+        assertThat(usage.getUnmeasuredList()).isEmpty();
+        assertThat(asked).containsExactlyInAnyOrder("n1", "n2");
+        assertThat(manager.state.current().index()).isEqualTo(index);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"web, '', web.2 web.10, n1 n2", "db, '', db.1, n1", "'', beta, db.1 web.2, n1", "web, n1, web.2, n1"})
+    void aServiceOrNodeComesWithItsTasksAndOnlyTheirNodesAreAsked(String service, String node, String tasks,
+            String nodes) {
+        GetUsageResponse usage = control.getUsage(ALL.toBuilder().setService(service).setNode(node).build());
+
+        assertThat(usage.getTasksList()).extracting(TaskUsage::getTaskName).containsExactly(tasks.split(" ", -1));
+        assertThat(usage.getTotal()).isEqualTo(usageOf(usage.getTasksCount()));
+        assertThat(asked).containsExactlyInAnyOrder(nodes.split(" ", -1));
+    }
+
+    @Test
+    void whatIsNotThereIsRefusedBeforeAnybodyIsAsked() {
+        assertRefused(() -> control.getUsage(ALL.toBuilder().setService("shop").build()), Status.Code.NOT_FOUND,
+                "service shop not found");
+        assertRefused(() -> control.getUsage(ALL.toBuilder().setNode("gamma").build()), Status.Code.NOT_FOUND,
+                "node gamma not found");
+        assertThat(asked).isEmpty();
+    }
+
+    @Test
+    void nodesThatDoNotTellAreNamedAndTheOthersCounted() {
+        for (String name : List.of("away", "down", "engine", "late", "old", "oldest")) {
+            agent(name, name, name.equals("oldest") ? 1 : FeatureLevel.OWN);
+            task("on-" + name, "abc", manager.state.current().nodes().size(), 1, RUNNING, RUNNING, name);
+        }
+        manager.state.apply(Mutation.newBuilder()
+                .setSetNodeState(SetNodeState.newBuilder().setNodeId("down").setState(NodeState.NODE_STATE_DOWN))
+                .build());
+        odd.put("away", (_, _, _) -> {
+            throw Status.UNAVAILABLE.asException();
+        });
+        odd.put("late", (_, _, _) -> {
+            throw Status.DEADLINE_EXCEEDED.asException();
+        });
+        odd.put("old", (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is older than the question").build());
+        // And what it says of the tasks of another node is not believed.
+        odd.put("engine", (_, _, _) -> measured("n1", "its engine hangs"));
+
+        GetUsageResponse usage = control.getUsage(ALL);
+
+        assertThat(usage.getTotal()).isEqualTo(usageOf(3));
+        assertThat(usage.getUnmeasuredList())
+                .extracting(node -> node.getNodeName() + ", " + node.getTasks() + ": " + node.getReason())
+                .containsExactly("away, 1: its agent is not connected", "down, 1: it is down",
+                        "engine, 1: its engine hangs", "late, 1: its agent did not answer within 3s",
+                        "old, 1: its agent is of a build that does not measure",
+                        "oldest, 1: its agent is of a build that does not measure");
+        assertThat(asked).doesNotContain("down", "oldest");
+    }
+
+    @Test
+    void aTaskThatHasOnlyJustBegunIsNoTrouble() {
+        odd.put("n2", (_, _, _) -> measured("none", ""));
+
+        GetUsageResponse usage = control.getUsage(ALL);
+
+        assertThat(usage.getTotal()).isEqualTo(usageOf(2));
+        assertThat(usage.getUnmeasuredList()).isEmpty();
+    }
+
+    /** No node answers before all are asked. */
+    @Test
+    void hundredsOfNodesAreAskedAtOnceAndOnceForAllCallers() throws Exception {
+        int more = 300;
+        CountDownLatch allAsked = new CountDownLatch(more);
+        for (int i = 1; i <= more; i++) {
+            agent("many" + i, "many" + i, FeatureLevel.OWN);
+            task("cache" + i, "abc", i, 1, RUNNING, RUNNING, "many" + i);
+            odd.put("many" + i, (nodeId, _, _) -> {
+                allAsked.countDown();
+                assertThat(allAsked.await(1, TimeUnit.MINUTES)).isTrue();
+                return measured(nodeId, "");
+            });
+        }
+        Callable<GetUsageResponse> caller = () -> control.getUsage(ALL);
+
+        try (var callers = Executors.newVirtualThreadPerTaskExecutor()) {
+            assertThat(callers.invokeAll(Collections.nCopies(10, caller)))
+                    .allMatch(call -> call.state() == Future.State.SUCCESS);
+        }
+
+        await().atMost(Duration.ofMinutes(1)).until(() -> caller.call().getTotal().equals(usageOf(more + 3)));
+        assertThat(asked).hasSize(more + 2);
+    }
+
+    @Test
+    void anAnswerIsSharedForTwoSeconds() {
+        control.getUsage(ALL);
+        manager.state.advance(Duration.ofMillis(1_900));
+        control.getUsage(ALL);
+        assertThat(asked).hasSize(2);
+
+        manager.state.advance(Duration.ofMillis(200));
+        control.getUsage(ALL);
+
+        assertThat(asked).hasSize(4);
+    }
+}

@@ -1,0 +1,46 @@
+package dev.mure.manager.api.control.stack;
+
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import java.util.List;
+import java.util.Map;
+
+/** What requests about stacks lead to, and what their leader does by itself. */
+public final class StackDecisions {
+
+    private StackDecisions() {}
+
+    public static Decision<?> deploy(DeployStackRequest request, IdSource ids) {
+        return new DeployStack(request, Map.of(), ids, "a user");
+    }
+
+    public static Decision<?> rollBack(String stack, IdSource ids) {
+        return new RollBackStack(stack, ids, "a user");
+    }
+
+    public static Decision<?> remove(String stack, IdSource ids) {
+        return new RemoveStack(stack, ids);
+    }
+
+    /** Whether one of them is not as it is to be. */
+    public static boolean isAnyUnderWay(ClusterState state) {
+        return state.objects(KindCase.STACK).stream().map(NamedObject::getStack)
+                .anyMatch(stack -> stack.getRemoved() || StackStates.underWay(stack.getRollout()));
+    }
+
+    /** What is next for the first one that has something to do. */
+    public static List<Mutation> progress(ClusterState state, IdSource ids, long nowMillis) {
+        return state.objects(KindCase.STACK)
+                .stream()
+                .map(stack -> new ReconcileStack(stack.getId(), ids).decide(state, nowMillis).mutations())
+                .filter(mutations -> !mutations.isEmpty())
+                .findFirst()
+                .orElseGet(List::of);
+    }
+}

@@ -1,0 +1,106 @@
+package dev.mure.manager.api.control.stack;
+
+import static dev.mure.manager.api.control.stack.StackScenario.port;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.control.SubjectLookup;
+import dev.mure.manager.api.control.service.CreateService;
+import dev.mure.manager.api.control.service.RequestLogin;
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.control.service.RemoveService;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.ServiceSpec;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** {@code mure explain STACK}. */
+class StackExplanationTest {
+
+    private final StackScenario shop = new StackScenario();
+
+    @Test
+    void aHealthyStackHasNothingToExplain() throws Exception {
+        shop.service("web", "web:1").deployed();
+        create(SpecSamples.redis("other", "crash:1").toBuilder());
+        shop.pass(20);
+
+        assertThat(explain("shop")).isEmpty();
+        assertThatThrownBy(() -> explain("shoq")).hasMessage("no such service, stack, node or task: shoq");
+    }
+
+    @Test
+    void aRunningDeploymentNamesTheServicesThatAreNotDone() throws Exception {
+        shop.service("db", "hang:1").service("web", "web:1", "db").deploy();
+        shop.pass(20);
+
+        assertThat(explain("shop")).extracting(Explanation::getName, Explanation::getCause)
+                .containsExactly(tuple("shop", "deployment-running"), tuple("shop_db.1", "start-slow"));
+        assertThat(explain("shop").getFirst().getDetailsList())
+                .containsExactly("shop_db: in progress", "shop_web: waiting");
+    }
+
+    @Test
+    void aDeploymentThatWaitsForARunningJobSaysSo() throws Exception {
+        shop.service("migrate", "job:1", StackScenario.job()).deploy();
+        shop.pass(2).service("migrate", "job:2", StackScenario.job()).deploy();
+
+        assertThat(explain("shop").getFirst().getDetailsList())
+                .containsExactly("shop_migrate: waiting for its run to finish");
+    }
+
+    @Test
+    void aFailedFirstDeploymentIsExplainedAfterItsServicesAreGone() throws Exception {
+        shop.service("web", "crash:1").deploy();
+        shop.end();
+
+        assertThat(explain("shop")).singleElement().satisfies(found -> {
+            assertThat(found.getSubject()).isEqualTo(Explanation.Subject.STACK);
+            assertThat(found.getSummary()).startsWith("was rolled back: shop_web");
+            assertThat(found.getStep()).isEqualTo("fix shop_web, then deploy again");
+        });
+    }
+
+    @Test
+    void aRequestedRollbackIsExplainedOnlyWhileItIsBlocked() throws Exception {
+        shop.service("web", "web:1", port(80)).deployed();
+        shop.service("web", "web:2").deployed();
+        create(port(80).apply(SpecSamples.redis("other", "other:1").toBuilder()));
+        shop.rollBack();
+        shop.end();
+
+        assertThat(explain("shop")).extracting(Explanation::getCause, Explanation::getCommand)
+                .containsExactly(tuple("deployment-rollback-failed", "mure stack rollback shop"));
+
+        shop.decide(new RemoveService("other"));
+        shop.rollBack();
+        shop.end();
+
+        assertThat(explain("shop")).isEmpty();
+    }
+
+    @Test
+    void aStackFromDockersClientIsFoundByItsLabel() throws Exception {
+        create(SpecSamples.redis("blog_web", "crash:1").toBuilder().addAllLabels(StackLabel.with(List.of(), "blog")));
+        shop.pass(20);
+
+        assertThat(explain("blog")).isNotEmpty().allMatch(found -> found.getName().startsWith("blog_web."));
+    }
+
+    private void create(ServiceSpec.Builder spec) throws RejectedException {
+        shop.decide(
+                new CreateService(spec.getName(), spec.build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE));
+    }
+
+    private List<Explanation> explain(String subject) throws RejectedException {
+        return SubjectLookup.find(shop.state(), subject)
+                .explain(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.ALL));
+    }
+}

@@ -1,0 +1,280 @@
+package dev.mure.manager.api.control.stack;
+
+import static dev.mure.manager.api.control.stack.StackScenario.effects;
+import static dev.mure.manager.api.control.stack.StackScenario.job;
+import static dev.mure.manager.api.control.stack.StackScenario.port;
+import static dev.mure.manager.api.control.stack.StackScenario.replicas;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_COMPLETED;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_PAUSED;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_UPDATING;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.control.service.RemoveService;
+import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.api.control.service.UpdateService;
+import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.planning.rollout.RolloutControl;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.spec.SpecLimits;
+import dev.mure.v1.Label;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.RegistryLogin;
+import dev.mure.v1.Revision;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Share;
+import dev.mure.v1.StackServiceView;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.Transaction;
+import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.UpdateServiceRequest;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+
+/** How an application is rolled out as one. */
+class StackRolloutTest {
+
+    private final StackScenario shop = new StackScenario();
+
+    @Test
+    void eachServiceStartsWhenThoseBeforeItAreGood() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", replicas(2), "db").service("proxy", "proxy:1", "web");
+
+        assertThat(effects(shop.deploy())).containsExactly("shop_db CREATED", "shop_web CREATED", "shop_proxy CREATED");
+
+        assertThat(shop.pass(4).running()).isEqualTo("db=db:1");
+        assertThat(shop.view().getServicesList()).extracting(StackServiceView::getMessage)
+                .containsExactly("being watched", "waits for shop_db", "waits for shop_web");
+        assertThat(shop.pass(4).running()).isEqualTo("db=db:1 web=web:1,web:1");
+        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.running()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");
+        assertThat(shop.view().getAuthor()).isEqualTo("admin alice");
+    }
+
+    @Test
+    void theOrderHoldsThroughServicesThatDoNotChange() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", "db").service("proxy", "proxy:1", "web").deployed();
+
+        shop.service("db", "db:2").service("proxy", "proxy:2", "web").deploy();
+
+        assertThat(shop.pass(3).running()).isEqualTo("db=db:2 proxy=proxy:1 web=web:1");
+    }
+
+    @Test
+    void whatIsUnchangedIsLeftAlone() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", "db").config("site", "one", "web").deployed();
+        long index = shop.state().index();
+
+        assertThat(shop.deploy().getRolloutIndex()).isZero();
+        assertThat(shop.state().index()).isEqualTo(index);
+
+        assertThat(effects(shop.config("site", "two", "web").deploy()))
+                .containsExactly("shop_site CHANGED", "shop_db UNCHANGED", "shop_web CHANGED");
+        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.stored("db").getRevision()).isEqualTo(1);
+        assertThat(shop.stored("web").getRevision()).isEqualTo(2);
+    }
+
+    @Test
+    void aFreshLoginOrAForcedRestartIsNoChange() throws Exception {
+        shop.service("web", "web:1").login("web", "monday").deployed();
+        UpdateServiceRequest.Builder force = UpdateServiceRequest.newBuilder().setService("shop_web")
+                .setSpecVersion(shop.stored("web").getSpecVersion())
+                .setSpec(new ServiceViews(shop.state()).spec(shop.stored("web")));
+        force.getSpecBuilder().getTaskBuilder().setForceUpdate(1);
+        shop.decide(new UpdateService(force.build(), ResolvedImage.NONE));
+
+        assertThat(effects(shop.pass(10).login("web", "tuesday").deploy())).containsExactly("shop_web UNCHANGED");
+        assertThat(ServiceLogins.find(shop.state(), shop.stored("web").getId(), "web:1"))
+                .map(RegistryLogin::getPassword).contains("tuesday");
+    }
+
+    @Test
+    void aChangeThatStopsTasksNamesTheShutdownDelay() throws Exception {
+        Label traefik = Label.newBuilder().setKey("traefik.enable").setValue("true").build();
+        shop.service("web", "web:1").deployed();
+
+        assertThat(shop.service("web", "web:1", spec -> spec.addLabels(traefik)).deploy().getChanges(0)
+                .hasShutdownDelay()).isFalse();
+        shop.end();
+        assertThat(shop.service("web", "web:2", spec -> spec.addLabels(traefik)).deploy().getChanges(0)
+                .getShutdownDelay().getSeconds()).isEqualTo(20);
+    }
+
+    @Test
+    void aTagThatWasPushedAnewIsAChangeThatCanBeTakenBack() throws Exception {
+        shop.service("web", "web:latest").pushed("web", "sha256:1").deployed();
+
+        assertThat(shop.pushed("web", "sha256:2").deploy().getChanges(0).getDifferencesList())
+                .containsExactly("task.container.image: web:latest was pushed anew: sha256:1 -> sha256:2");
+
+        shop.end();
+        shop.rollBack();
+        assertThat(shop.state().currentRevision(shop.stored("web"))).map(Revision::getImageDigest).contains("sha256:1");
+    }
+
+    @Test
+    void aJobHasAsLongAsItNeeds() throws Exception {
+        shop.service("migrate", "job:1", job()).service("web", "web:1", "migrate").deploy();
+
+        assertThat(shop.pass(900).running()).isEqualTo("migrate=job:1");
+        assertThat(shop.finish("migrate").end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.running()).isEqualTo("migrate= web=web:1");
+    }
+
+    @Test
+    void aCrashLoopIsNoFailureWhileOthersAreStillComing() throws Exception {
+        shop.service("migrate", "job:1", job()).service("web", "crash:1").deploy();
+
+        assertThat(shop.pass(200).view().getState()).isEqualTo(ROLLOUT_STATE_UPDATING);
+        assertThat(shop.finish("migrate").pass(5).view().getState()).as("until it has had another try")
+                .isEqualTo(ROLLOUT_STATE_UPDATING);
+        assertThat(shop.pass(200).view().getState()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+    }
+
+    @Test
+    void aCanaryHoldsUpWhatDependsOnIt() throws Exception {
+        atACanary();
+        assertThat(shop.view().getMessage()).startsWith("shop_web: ").contains("canary");
+        assertThat(shop.running()).contains("proxy=proxy:1");
+
+        shop.cluster.steer(RolloutControl.promote(shop.state(), shop.stored("web"), shop.cluster.now()));
+
+        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.running()).isEqualTo("db=db:2 proxy=proxy:2 web=web:2,web:2");
+    }
+
+    @Test
+    void aCanaryThatIsAbortedTakesAllBack() throws Exception {
+        atACanary();
+
+        shop.cluster.steer(RolloutControl.abort(shop.state(), shop.stored("web"), shop.cluster.now()));
+
+        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.running()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");
+    }
+
+    private void atACanary() throws RejectedException {
+        UnaryOperator<ServiceSpec.Builder> canary = spec -> replicas(2).apply(spec)
+                .setUpdate(UpdateConfig.newBuilder().setCanary(Share.newBuilder().setCount(1)));
+        shop.service("db", "db:1").service("web", "web:1", canary, "db").service("proxy", "proxy:1", "web").deployed();
+        shop.service("db", "db:2").service("web", "web:2", canary, "db").service("proxy", "proxy:2", "web").deploy();
+        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_PAUSED);
+    }
+
+    @Test
+    void whatGoesServesUntilTheOthersAreDone() throws Exception {
+        shop.service("cache", "cache:1").service("web", "web:1").deployed();
+        assertThat(effects(shop.without("cache").deploy())).contains("shop_cache LEFT");
+
+        shop.service("web", "web:2").deploy(true);
+
+        assertThat(shop.pass(3).running()).isEqualTo("cache=cache:1 web=web:2");
+        assertThat(shop.pass(5).running()).isEqualTo("web=web:2");
+    }
+
+    @Test
+    void aPortGoesToAnotherServiceAndBack() throws Exception {
+        shop.service("web", "web:1", port(80)).deployed();
+
+        shop.service("web", "web:1").service("proxy", "proxy:1", port(80)).deployed();
+        assertThat(shop.stored("proxy").getEndpoint().getPortsCount()).isOne();
+
+        shop.rollBack();
+        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.stored("web").getEndpoint().getPortsCount()).isOne();
+    }
+
+    @Test
+    void aRenamedDatabaseIsMadeOnlyWhenTheOldOneHasStopped() throws Exception {
+        UnaryOperator<ServiceSpec.Builder> data = spec -> {
+            spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setSource("shop_data").setTarget("/data");
+            return spec;
+        };
+        shop.service("db", "db:1", data).deployed();
+
+        shop.without("db").service("store", "db:1", data).deploy(true);
+        shop.look();
+        assertThat(shop.running()).isEmpty();
+        assertThat(shop.pass(10).running()).isEqualTo("store=db:1");
+
+        shop.rollBack();
+        shop.look();
+        assertThat(shop.running()).isEmpty();
+        assertThat(shop.pass(10).running()).isEqualTo("db=db:1");
+    }
+
+    @Test
+    void whatIsExportedChangesNothing() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", port(0), "db").config("site", "one", "web").deployed();
+        long index = shop.state().index();
+
+        StackSpec exported = new ExportedStack(shop.state(), "shop").answer().getStack();
+
+        assertThat(exported.getServices(1).getDependsOnList()).containsExactly("shop_db");
+        assertThat(effects(shop.deploy(true, exported))).hasSize(3).allMatch(effect -> effect.endsWith("UNCHANGED"));
+        assertThat(shop.state().index()).isEqualTo(index);
+    }
+
+    @Test
+    void removingItLeavesNothing() throws Exception {
+        shop.service("db", "db:1").config("site", "one", "db").deployed().remove();
+
+        assertThat(shop.pass(1).running()).isEmpty();
+        assertThat(shop.state().objects(KindCase.STACK)).isEmpty();
+        assertThat(shop.state().objects(KindCase.CONFIG)).isEmpty();
+    }
+
+    @Test
+    void oneThatDockersClientRemovedIsForgotten() throws Exception {
+        shop.service("db", "db:1").deployed().decide(new RemoveService("shop_db"));
+
+        assertThat(new StackViews(shop.state(), shop.cluster.now()).names()).isEmpty();
+        assertThat(shop.pass(601).state().objects(KindCase.STACK)).isEmpty();
+    }
+
+    @Test
+    void nothingIsBegunIfSomethingIsWrong() {
+        assertThatThrownBy(shop.service("db", "db:1", "web").service("web", "web:1", "db")::deploy)
+                .hasMessage("depends_on: these services wait for each other: shop_db, shop_web, shop_db");
+        assertThatThrownBy(shop.service("db", "DB:1")::deploy)
+                .hasMessageStartingWith("service shop_db: ").hasMessageContaining("DB:1");
+        assertThatThrownBy(shop.service("db", "db:1", port(80)).service("web", "web:1", port(80), "db")::deploy)
+                .hasMessageStartingWith("service shop_web: publish: port 80 is already in use by service shop_db");
+        assertThatThrownBy(shop.service("web", "w".repeat(SpecLimits.STACK_BYTES))::deploy)
+                .hasMessageContaining("make several stacks of it");
+        assertThat(shop.state().services()).isEmpty();
+    }
+
+    @Test
+    void whatBelongsToOthersIsNotChanged() throws Exception {
+        shop.service("web", "web:1").config("site", "one", "web").deployed();
+        StackSpec.Builder blog =
+                new ExportedStack(shop.state(), "shop").answer().getStack().toBuilder().setName("blog");
+
+        assertThatThrownBy(() -> shop.deploy(false, blog.build()))
+                .hasMessageStartingWith("service shop_web: exists and belongs to stack shop");
+        blog.getConfigsBuilder(0).setData(ByteString.copyFromUtf8("two"));
+        assertThatThrownBy(() -> shop.deploy(false, blog.build()))
+                .hasMessageStartingWith("config shop_site exists with other content and belongs to stack shop");
+    }
+
+    @Test
+    void theLargestOneFitsIntoEntriesOfTheLog() throws Exception {
+        for (int version = 1; version <= 3; version++) {
+            for (int i = 0; i < 200; i++) {
+                shop.service("s" + i, "web:" + version, spec -> {
+                    spec.getTaskBuilder().getContainerBuilder().addEnv("A=" + "a".repeat(SpecLimits.STACK_BYTES / 210));
+                    return spec;
+                });
+            }
+            shop.deployed();
+        }
+
+        assertThat(shop.cluster.history()).extracting(Transaction::getSerializedSize)
+                .allMatch(bytes -> bytes < 1 << 20);
+    }
+}

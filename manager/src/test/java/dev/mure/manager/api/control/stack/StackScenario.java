@@ -1,0 +1,263 @@
+package dev.mure.manager.api.control.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.mure.features.FeatureLevel;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.control.service.CreateService;
+import dev.mure.manager.api.control.service.RequestLogin;
+import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.api.control.service.UpdateService;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.registry.ImageName;
+import dev.mure.v1.ConfigReference;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.ReplicatedJobMode;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackFile;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.StackView;
+import dev.mure.v1.TaskState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** A cluster of two nodes with the stack {@code shop}, whose leader looks after it as time passes. Images mean what they do in {@link Scenario}. */
+final class StackScenario {
+
+    final Scenario cluster =
+            Scenario.nodes(2).agentOfLevel("n1", FeatureLevel.OWN).agentOfLevel("n2", FeatureLevel.OWN);
+    private final Map<String, StackService.Builder> services = new TreeMap<>();
+    private final Map<String, String> configs = new TreeMap<>();
+    private final Map<String, ResolvedImage> images = new TreeMap<>();
+    private final List<String> inactive = new ArrayList<>();
+    private int lastId;
+
+    /** @param dependsOn names without that of the stack */
+    StackScenario service(String name, String image, String... dependsOn) {
+        return service(name, image, spec -> spec, dependsOn);
+    }
+
+    StackScenario service(String name, String image, UnaryOperator<ServiceSpec.Builder> change, String... dependsOn) {
+        ServiceSpec.Builder spec = change.apply(SpecSamples.redis("shop_" + name, image).toBuilder());
+        services.put(name, StackService.newBuilder().setSpec(spec)
+                .addAllDependsOn(List.of(dependsOn).stream().map("shop_"::concat).toList()));
+        return this;
+    }
+
+    StackScenario without(String service) {
+        services.remove(service);
+        return this;
+    }
+
+    /** The service stays in the file, in a profile that is not active. */
+    StackScenario inactive(String service) {
+        inactive.add("shop_" + service);
+        return without(service);
+    }
+
+    /** Changes a service as {@code service update} does. */
+    StackScenario byHand(String service, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
+        ServiceSpec spec = change.apply(spec(service).toBuilder()).build();
+        decide(new UpdateService(StepApplier.request(stored(service), spec).build(), ResolvedImage.NONE));
+        return this;
+    }
+
+    /** Creates a service that belongs to no stack. */
+    StackScenario plain(String name, String image, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
+        decide(new CreateService(nextId(), change.apply(SpecSamples.redis("shop_" + name, image).toBuilder()).build(),
+                new RequestLogin(Optional.empty()), ResolvedImage.NONE));
+        return this;
+    }
+
+    ServiceSpec spec(String service) {
+        return new ServiceViews(state()).spec(stored(service));
+    }
+
+    /** A config that the service gets. */
+    StackScenario config(String name, String content, String service) {
+        configs.put(name, content);
+        Objects.requireNonNull(services.get(service)).getSpecBuilder().getTaskBuilder().getContainerBuilder()
+                .clearConfigs()
+                .addConfigs(ConfigReference.newBuilder().setConfigName("shop_" + name));
+        return this;
+    }
+
+    static UnaryOperator<ServiceSpec.Builder> replicas(int count) {
+        return spec -> spec.setReplicated(ReplicatedMode.newBuilder().setReplicas(count));
+    }
+
+    static UnaryOperator<ServiceSpec.Builder> job() {
+        return spec -> spec.setReplicatedJob(ReplicatedJobMode.getDefaultInstance());
+    }
+
+    static UnaryOperator<ServiceSpec.Builder> port(int number) {
+        return spec -> spec.setEndpoint(EndpointSpec.newBuilder()
+                .addPorts(IngressPort.newBuilder().setPublishedPort(number).setTargetPort(80)));
+    }
+
+    static List<String> effects(DeployStackResponse answer) {
+        return answer.getChangesList().stream().map(change -> change.getName() + " " + change.getEffect()).toList();
+    }
+
+    DeployStackResponse deploy() throws RejectedException {
+        return deploy(false);
+    }
+
+    DeployStackResponse deploy(boolean prune) throws RejectedException {
+        return deploy(prune, StackSpec.newBuilder()
+                .setName("shop")
+                .addAllConfigs(configs.entrySet()
+                        .stream()
+                        .map(config -> StackFile.newBuilder()
+                                .setName("shop_" + config.getKey())
+                                .setData(ByteString.copyFromUtf8(config.getValue()))
+                                .build())
+                        .toList())
+                .addAllServices(services.values().stream().map(StackService.Builder::build).toList()).build());
+    }
+
+    DeployStackResponse deploy(boolean prune, StackSpec stack) throws RejectedException {
+        return decide(new DeployStack(
+                DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).addAllInactiveServices(inactive)
+                        .build(),
+                images, this::nextId, "admin alice"));
+    }
+
+    /** Deploys, and lets it come to a good end. */
+    StackScenario deployed() throws RejectedException {
+        deploy();
+        assertThat(end()).as(view().getMessage()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        return this;
+    }
+
+    /** What the registry says that the tag of a service means. */
+    StackScenario pushed(String service, String digest) {
+        images.put("shop_" + service, new ResolvedImage(Optional.of(digest), List.of()));
+        return this;
+    }
+
+    StackScenario login(String service, String password) {
+        Objects.requireNonNull(services.get(service)).getRegistryLoginBuilder()
+                .setRegistry(ImageName.parse("web").registry()).setPassword(password);
+        return this;
+    }
+
+    Service stored(String service) {
+        return state().serviceByName("shop_" + service).orElseThrow();
+    }
+
+    String content(String config) {
+        return state().objectNamed(KindCase.CONFIG, "shop_" + config).orElseThrow().getConfig().getData()
+                .toStringUtf8();
+    }
+
+    /** The runs of a job end well. */
+    StackScenario finish(String job) {
+        state().tasksOfService(stored(job).getId()).stream().filter(TaskStates::running).toList()
+                .forEach(task -> cluster.observe(task, TaskState.TASK_STATE_COMPLETE));
+        return this;
+    }
+
+    void rollBack() throws RejectedException {
+        decide(new RollBackStack("shop", this::nextId, "admin alice"));
+    }
+
+    void remove() throws RejectedException {
+        decide(new RemoveStack("shop", this::nextId));
+    }
+
+    private String nextId() {
+        return "id" + ++lastId;
+    }
+
+    <R> R decide(Decision<R> decision) throws RejectedException {
+        DecisionResult<R> decided = decision.decide(state(), cluster.now());
+        commit(decided.mutations());
+        return decided.answer();
+    }
+
+    private void commit(List<Mutation> mutations) {
+        if (!mutations.isEmpty()) {
+            cluster.commit(mutations.stream().map(Mutation::toBuilder).toArray(Mutation.Builder[]::new));
+        }
+    }
+
+    /** Time passes; agents act at once, and the leader looks twice a second. */
+    StackScenario pass(int seconds) {
+        for (int i = 0; i < seconds * 2; i++) {
+            cluster.pass(500).settle();
+            look();
+        }
+        return this;
+    }
+
+    void look() {
+        for (NamedObject stack : state().objects(KindCase.STACK)) {
+            commit(new ReconcileStack(stack.getId(), this::nextId).decide(state(), cluster.now()).mutations());
+        }
+    }
+
+    /** Time passes until nothing goes on by itself any more, half an hour at most. */
+    RolloutState end() {
+        for (int i = 0; i < 1800 && isUnderWay(); i++) {
+            pass(1);
+        }
+        return view().getState();
+    }
+
+    boolean isUnderWay() {
+        return List.of(RolloutState.ROLLOUT_STATE_UPDATING, RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
+                .contains(view().getState());
+    }
+
+    ClusterState state() {
+        return cluster.state();
+    }
+
+    StackView view() {
+        return new StackViews(state(), cluster.now()).view("shop");
+    }
+
+    /** The services with the images that run, as {@code db=db:1 web=web:1,web:1}. */
+    String running() {
+        return state().services()
+                .stream()
+                .filter(service -> !service.getRemoved())
+                .sorted((one, other) -> one.getName().compareTo(other.getName()))
+                .map(service -> service.getName().replace("shop_", "") + "=" + images(service))
+                .collect(Collectors.joining(" "));
+    }
+
+    private String images(Service service) {
+        return state().tasksOfService(service.getId())
+                .stream()
+                .filter(task -> EffectiveTaskState.runs(state(), task) && EffectiveTaskState.holds(state(), task))
+                .map(task -> state().revision(service.getId(), task.getRevision()).orElseThrow().getTask()
+                        .getContainer().getImage())
+                .collect(Collectors.joining(","));
+    }
+}

@@ -1,0 +1,126 @@
+package dev.mure.manager.api.dispatcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.v1.AgentMessage;
+import dev.mure.v1.AttachedContainer;
+import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.Heartbeat;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.TaskState;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+/** What agents say of their tasks. */
+class AgentReportsTest extends AgentSessions {
+
+    @Test
+    void acknowledgesAReportAfterTheCommitAndNotBefore() throws Exception {
+        service("web");
+        task("t1", "n1");
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            agent.welcomed();
+            gate = new CountDownLatch(1);
+            agent.report(1, "t1", TaskState.TASK_STATE_PREPARING);
+            agent.heartbeat();
+            assertThat(agent.heardNothing()).isTrue();
+            assertThat(observed("t1")).isEqualTo(TaskState.TASK_STATE_ASSIGNED);
+            gate.countDown();
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
+            assertThat(observed("t1")).isEqualTo(TaskState.TASK_STATE_PREPARING);
+            agent.report(2, "t1", TaskState.TASK_STATE_RUNNING);
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(2);
+            assertThat(observed("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        }
+    }
+
+    @Test
+    void acknowledgesWhatAGuardSkips() throws Exception {
+        service("web");
+        task("t1", "n1");
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            agent.welcomed();
+            agent.report(1, "t1", TaskState.TASK_STATE_RUNNING);
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
+            agent.report(2, "t1", TaskState.TASK_STATE_PREPARING);
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(2);
+            agent.report(3, "nobodys", TaskState.TASK_STATE_RUNNING);
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(3);
+            assertThat(observed("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        }
+    }
+
+    @Test
+    void reportsOfManySessionsBecomeOne() throws Exception {
+        service("web");
+        task("t1", "n1");
+        task("t2", "n2");
+        task("t3", "n3");
+        try (FakeAgent a = new FakeAgent(channel).hello("n1");
+                FakeAgent b = new FakeAgent(channel).hello("n2");
+                FakeAgent c = new FakeAgent(channel).hello("n3")) {
+            a.welcomed();
+            b.welcomed();
+            c.welcomed();
+            reported.clear();
+            gate = new CountDownLatch(1);
+            a.report(1, "t1", TaskState.TASK_STATE_PREPARING);
+            await().until(() -> dispatcher.reportsWaiting() == 0);
+            b.report(1, "t2", TaskState.TASK_STATE_PREPARING);
+            b.report(2, "t2", TaskState.TASK_STATE_RUNNING);
+            c.report(1, "t3", TaskState.TASK_STATE_RUNNING);
+            await().until(() -> dispatcher.reportsWaiting() == 2 && dispatcher.newestWaiting() == 2);
+            gate.countDown();
+            assertThat(a.next().getStatusAck().getSequence()).isEqualTo(1);
+            assertThat(b.next().getStatusAck().getSequence()).isEqualTo(2);
+            assertThat(c.next().getStatusAck().getSequence()).isEqualTo(1);
+            assertThat(reported).hasSize(2);
+            assertThat(reported.get(1).getObservedList()).hasSize(2);
+            assertThat(reported.get(1).getObserved(0).getObservationsCount()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void sendsAFailedReportAgainAfterAPause() throws Exception {
+        service("web");
+        task("t1", "n1");
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            agent.welcomed();
+            reported.clear();
+            failures.set(2);
+            agent.report(1, "t1", TaskState.TASK_STATE_RUNNING);
+            await().until(() -> reported.size() == 1 && dispatcher.reportsWaiting() == 1);
+            dispatcher.tick();
+            assertThat(reported).hasSize(1);
+            pass(Duration.ofMillis(100));
+            await().until(() -> reported.size() == 2 && dispatcher.reportsWaiting() == 1);
+            pass(Duration.ofMillis(200));
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
+        }
+    }
+
+    private TaskState observed(String taskId) {
+        return state.current().task(taskId).orElseThrow().getStatus().getState();
+    }
+
+    @Test
+    void plainContainersAreStoredOnceTheClusterHasTheirLevel() throws Exception {
+        AttachedContainers containers =
+                AttachedContainers.newBuilder().addContainers(AttachedContainer.newBuilder().setName("db")).build();
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            agent.welcomed();
+            agent.send(
+                    AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setContainers(containers)).build());
+            agent.report(1, "nobodys", TaskState.TASK_STATE_RUNNING);
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
+            assertThat(state.current().node("n1").orElseThrow().hasContainers()).isFalse();
+
+            state.apply(Mutation.newBuilder().setRaiseFeatureLevel(10).build());
+            agent.heartbeat();
+
+            await().until(() -> state.current().node("n1").orElseThrow().getContainers().equals(containers));
+        }
+    }
+}

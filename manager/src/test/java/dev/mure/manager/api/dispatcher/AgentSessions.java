@@ -1,0 +1,162 @@
+package dev.mure.manager.api.dispatcher;
+
+import dev.mure.manager.api.common.LocalAgentReporter;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.InMemoryManager.FakeLeadership;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.ImmediateDecisions;
+import dev.mure.manager.api.common.AgentReporter;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.common.TestCallers;
+import dev.mure.v1.AgentStreamMessage;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.DesiredState;
+import dev.mure.v1.ManagerRole;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.ReportRequest;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Session;
+import dev.mure.v1.SetManagerRole;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+
+/** Sessions of fake agents, with a clock that stands still unless a test moves it. */
+abstract class AgentSessions {
+
+    static final String CLUSTER = "0cluster00000000000000000";
+
+    final FakeState state = new FakeState();
+    final ImmediateDecisions decisions = new ImmediateDecisions(state);
+    final FakeLeadership leadership = new FakeLeadership();
+    final AtomicLong nanos = new AtomicLong();
+    final List<ReportRequest> reported = new CopyOnWriteArrayList<>();
+    final AtomicInteger failures = new AtomicInteger();
+    volatile CountDownLatch gate = new CountDownLatch(0);
+    Dispatcher dispatcher;
+    Server server;
+    ManagedChannel channel;
+
+    @BeforeEach
+    void open() throws IOException {
+        state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId(CLUSTER).setEpoch(1)).build());
+        state.apply(Mutation.newBuilder().setPutNode(node("m1")).build(), manager("m1", "127.0.0.1:7370"));
+        leadership.leader = Optional.of("m1");
+        AgentReporter committing = LocalAgentReporter.to(decisions);
+        AgentReporter reports = (request, timeout) -> {
+            gate.await();
+            reported.add(request);
+            if (failures.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+                throw Status.UNAVAILABLE.withDescription("told so by the test").asException();
+            }
+            return committing.report(request, timeout);
+        };
+        AtomicInteger next = new AtomicInteger();
+        dispatcher = new Dispatcher("m1", state, leadership, reports, () -> "s" + next.incrementAndGet(), nanos::get);
+        dispatcher.startWithoutClock();
+        // The first look at the clock is the first sight of the leader, which ends every pause.
+        dispatcher.tick();
+        String name = InProcessServerBuilder.generateName();
+        server = serve(name, dispatcher);
+        channel = InProcessChannelBuilder.forName(name).build();
+    }
+
+    Server serve(String name, Dispatcher sessions) throws IOException {
+        return InProcessServerBuilder.forName(name)
+                .executor(Executors.newVirtualThreadPerTaskExecutor())
+                .addService(sessions.service(AgentSessions::noStream))
+                .intercept(TestCallers.by(this::enrolled))
+                .build()
+                .start();
+    }
+
+    /** The node that the headers name, which the cluster knows by now. */
+    private Caller enrolled(Metadata headers) {
+        String id = Optional.ofNullable(headers.get(FakeAgent.NODE)).orElse("");
+        if (!id.isEmpty() && state.current().node(id).isEmpty()) {
+            state.apply(Mutation.newBuilder().setPutNode(node(id)).build());
+        }
+        return TestCallers.worker(id);
+    }
+
+    @AfterEach
+    void close() {
+        gate.countDown();
+        dispatcher.close();
+        channel.shutdownNow();
+        server.shutdownNow();
+    }
+
+    void pass(Duration time) {
+        nanos.addAndGet(time.toNanos());
+        dispatcher.tick();
+    }
+
+    Session session(String nodeId) {
+        return state.current().node(nodeId).map(Node::getSession).orElse(Session.getDefaultInstance());
+    }
+
+    void service(String name) {
+        state.apply(
+                Mutation.newBuilder()
+                        .setPutRevision(Revision.newBuilder()
+                                .setServiceId(name + "-id")
+                                .setNumber(1)
+                                .setTask(SpecSamples.redis(name, "redis:3.0.6").getTask()))
+                        .build(),
+                Mutation.newBuilder()
+                        .setPutService(Service.newBuilder().setId(name + "-id").setName(name).setRevision(1))
+                        .build());
+    }
+
+    void task(String id, String nodeId) {
+        state.apply(Mutation.newBuilder()
+                .setCreateTask(Task.newBuilder()
+                        .setId(id)
+                        .setServiceId("web-id")
+                        .setRevision(1)
+                        .setSlot(1)
+                        .setNodeId(nodeId)
+                        .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))
+                        .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_ASSIGNED)))
+                .build());
+    }
+
+    static PutNode node(String id) {
+        return PutNode.newBuilder().setId(id).setName("host-" + id).setAvailability(Node.Availability.ACTIVE).build();
+    }
+
+    static Mutation manager(String id, String address) {
+        return Mutation.newBuilder()
+                .setSetManagerRole(SetManagerRole.newBuilder()
+                        .setNodeId(id)
+                        .setRole(ManagerRole.newBuilder().setRaftPeerId(id + "-1").setGrpcAddress(address)))
+                .build();
+    }
+
+    private static StreamObserver<AgentStreamMessage> noStream(StreamObserver<TaskInput> out) {
+        throw new IllegalStateException("nobody asked for a stream");
+    }
+}

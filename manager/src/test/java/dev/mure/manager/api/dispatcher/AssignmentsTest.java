@@ -1,0 +1,266 @@
+package dev.mure.manager.api.dispatcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.Duration;
+import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.v1.Assignment;
+import dev.mure.v1.Assignments;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.Hello;
+import dev.mure.v1.ManagerMessage;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.RegistryLogin;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Session;
+import dev.mure.v1.SetDesiredState;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.VolumeData;
+import dev.mure.v1.VolumeHolder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Test;
+
+/** What an agent is told of tasks and volumes. */
+class AssignmentsTest extends AgentSessions {
+
+    @Test
+    void welcomesWithTheManagersAndEveryTaskOfTheNode() throws Exception {
+        service("web");
+        task("t1", "n1");
+        task("other", "n2");
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            ManagerMessage welcome = agent.next();
+            assertThat(welcome.getWelcome().getSessionId()).isEqualTo("s1");
+            assertThat(welcome.getWelcome().getClusterId()).isEqualTo(CLUSTER);
+            assertThat(welcome.getWelcome().getHeartbeatPeriod().getSeconds()).isEqualTo(1);
+            assertThat(agent.next().getManagers().getGrpcAddressesList()).containsExactly("127.0.0.1:7370");
+            assertThat(agent.next().getStanding().getLeaving()).isFalse();
+            Assignments all = agent.next().getAssignments();
+            assertThat(all.getComplete()).isTrue();
+            assertThat(all.getClusterEpoch()).isEqualTo(1);
+            assertThat(all.getAppliedIndex()).isEqualTo(state.current().index());
+            assertThat(all.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1");
+            Assignment assignment = all.getChanged(0);
+            assertThat(assignment.getServiceName()).isEqualTo("web");
+            assertThat(assignment.getSpec().getContainer().getImage()).isEqualTo("redis:3.0.6");
+            Session session = session("n1");
+            assertThat(session.getId()).isEqualTo("s1");
+            assertThat(session.getManagerId()).isEqualTo("m1");
+            assertThat(state.current().node("n1").orElseThrow().getName()).isEqualTo("host-n1");
+            assertThat(state.current().node("n1").orElseThrow().getAvailability()).isEqualTo(Node.Availability.ACTIVE);
+        }
+    }
+
+    /** Agents take messages of 4 MiB, as every client of gRPC that says nothing else. */
+    @Test
+    void sendsLongListsOfTasksInParts() throws Exception {
+        service("web");
+        Revision.Builder large = state.current().revision("web-id", 1).orElseThrow().toBuilder();
+        large.getTaskBuilder().getContainerBuilder().addEnv("A=" + "a".repeat(900 << 10));
+        state.apply(Mutation.newBuilder().setPutRevision(large).build());
+        List<String> tasks = List.of("t5", "t4", "t3", "t2", "t1");
+        tasks.forEach(id -> task(id, "n1"));
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            List<Assignments> parts = new ArrayList<>(List.of(agent.welcomed()));
+            while (parts.getLast().getMore()) {
+                parts.add(agent.next().getAssignments());
+            }
+            assertThat(parts).extracting(Assignments::getComplete).containsExactly(true, false, false);
+            assertThat(parts).flatExtracting(Assignments::getChangedList)
+                    .extracting(Assignment::getTaskId)
+                    .containsExactlyElementsOf(tasks);
+
+            state.apply(Mutation.newBuilder()
+                    .setPutRevision(large.setTask(large.getTask().toBuilder()
+                            .setContainer(large.getTask().getContainer().toBuilder().addEnv("B=b"))))
+                    .build());
+            task("t0", "n1");
+            List<String> changed = new ArrayList<>();
+            while (changed.size() < 6) {
+                agent.next().getAssignments().getChangedList().forEach(each -> changed.add(each.getTaskId()));
+            }
+            assertThat(changed).containsExactly("t5", "t4", "t3", "t2", "t1", "t0");
+        }
+    }
+
+    @Test
+    void sendsOnlyWhatChangedOnTheNode() throws Exception {
+        service("web");
+        task("t1", "n1");
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            agent.welcomed();
+            task("elsewhere", "n2");
+            task("t2", "n1");
+            Assignments added = agent.next().getAssignments();
+            assertThat(added.getComplete()).isFalse();
+            assertThat(added.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t2");
+            desire("t1", TaskState.TASK_STATE_SHUTDOWN);
+            Assignments stopped = agent.next().getAssignments();
+            assertThat(stopped.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1");
+            assertThat(stopped.getChanged(0).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+            state.apply(Mutation.newBuilder().setRemoveTask("t1").build());
+            Assignments gone = agent.next().getAssignments();
+            assertThat(gone.getForgottenTaskIdsList()).containsExactly("t1");
+            assertThat(gone.getChangedList()).isEmpty();
+        }
+    }
+
+    @Test
+    void hasAVolumeDeletedUntilTheAgentSaysThatItIsGone() throws Exception {
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            assertThat(agent.welcomed().getVolumesToDeleteList()).isEmpty();
+            volume("data", "n1", "n2");
+            assertThat(agent.next().getAssignments().getVolumesToDeleteList()).containsExactly("data");
+            agent.deleted(1, "data", "volume is in use");
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
+            assertThat(holders("data")).extracting(VolumeHolder::getError).containsExactly("volume is in use", "");
+        }
+        try (FakeAgent again = new FakeAgent(channel).hello("n1");
+                FakeAgent other = new FakeAgent(channel).hello("n2")) {
+            assertThat(again.welcomed().getVolumesToDeleteList()).containsExactly("data");
+            assertThat(other.welcomed().getVolumesToDeleteList()).containsExactly("data");
+            gate = new CountDownLatch(1);
+            again.deleted(1, "data", "");
+            other.deleted(1, "data", "");
+            gate.countDown();
+            await().untilAsserted(() -> assertThat(holders("data")).isEmpty());
+        }
+    }
+
+    @Test
+    void pinsTheImageOnceItsDigestIsKnown() throws Exception {
+        service("web");
+        task("t1", "n1");
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            agent.welcomed();
+            state.apply(Mutation.newBuilder()
+                    .setPutRevision(state.current()
+                            .revision("web-id", 1)
+                            .orElseThrow()
+                            .toBuilder()
+                            .setImageDigest("sha256:abc"))
+                    .build());
+            task("t2", "n1");
+            Assignments added = agent.next().getAssignments();
+            assertThat(added.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t2");
+            assertThat(added.getChanged(0).getImageDigest()).isEqualTo("sha256:abc");
+        }
+    }
+
+    /** Only while it is needed: what runs needs no image any more. */
+    @Test
+    void theLoginOfAServiceComesWithATaskThatIsToBePrepared() throws Exception {
+        service("web");
+        RegistryLogin login = RegistryLogin.newBuilder().setRegistry("docker.io").setPassword("p").build();
+        state.apply(ServiceLogins.put("web-id", login));
+        state.apply(ServiceLogins.put("web-id", login.toBuilder().setRegistry("127.0.0.1:5000").build()));
+        task("t1", "n1");
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            assertThat(agent.welcomed().getChanged(0).getRegistryLogin()).isEqualTo(login);
+            RegistryLogin renewed = login.toBuilder().setPassword("renewed").build();
+            state.apply(ServiceLogins.put("web-id", renewed));
+            assertThat(agent.next().getAssignments().getChanged(0).getRegistryLogin()).isEqualTo(renewed);
+            agent.report(1, "t1", TaskState.TASK_STATE_READY);
+            assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
+            state.apply(ServiceLogins.put("web-id", login.toBuilder().setPassword("newer").build()));
+            desire("t1", TaskState.TASK_STATE_RUNNING);
+            assertThat(agent.next().getAssignments().getChanged(0).hasRegistryLogin()).isFalse();
+        }
+    }
+
+    @Test
+    void servesTasksOfARemovedServiceUntilTheyAreGone() throws Exception {
+        service("web");
+        task("t1", "n1");
+        state.apply(Mutation.newBuilder().setPutService(stored("web").toBuilder().setRemoved(true)).build());
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            assertThat(agent.welcomed().getChanged(0).getServiceName()).isEqualTo("web");
+        }
+    }
+
+    @Test
+    void condemnsHeldTasksThatNobodyKnows() throws Exception {
+        service("web");
+        task("t1", "n1");
+        try (FakeAgent agent =
+                new FakeAgent(channel)
+                        .hello(Hello.newBuilder().setNodeId("n1").addHeldTaskIds("t1").addHeldTaskIds("lost"))) {
+            Assignments all = agent.welcomed();
+            assertThat(all.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1", "lost");
+            assertThat(all.getChanged(1).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_REMOVE);
+            assertThat(all.getChanged(1).hasSpec()).isFalse();
+        }
+    }
+
+    @Test
+    void sendsASlowAgentTheNewestOnly() throws Exception {
+        service("web");
+        task("t1", "n1");
+        try (FakeAgent agent = new FakeAgent(channel, 4).hello("n1")) {
+            agent.welcomed();
+            // One message may be under way; the others must not pile up.
+            for (int i = 0; i < 500; i++) {
+                task("more" + i, "n1");
+            }
+            desire("t1", TaskState.TASK_STATE_SHUTDOWN);
+            agent.takeMore(1);
+            int messages = 1;
+            Assignments last = agent.next().getAssignments();
+            while (last.getAppliedIndex() < state.current().index()) {
+                agent.takeMore(1);
+                messages++;
+                last = agent.next().getAssignments();
+            }
+            assertThat(messages).isLessThan(100);
+            assertThat(last.getChangedList()).extracting(Assignment::getTaskId).contains("t1");
+        }
+    }
+
+    private void volume(String name, String... nodes) {
+        VolumeData.Builder data = VolumeData.newBuilder();
+        for (String node : nodes) {
+            data.addHoldersBuilder().setNodeId(node).setDeleting(true);
+        }
+        state.apply(Mutation.newBuilder()
+                .setPutObject(NamedObject.newBuilder().setId("volume/" + name).setName(name).setVolume(data))
+                .build());
+    }
+
+    private List<VolumeHolder> holders(String volume) {
+        return state.current()
+                .objectNamed(NamedObject.KindCase.VOLUME, volume)
+                .map(object -> object.getVolume().getHoldersList())
+                .orElse(List.of());
+    }
+
+    private Service stored(String name) {
+        return state.current().serviceByName(name).orElseThrow();
+    }
+
+    private void desire(String taskId, TaskState desired) {
+        state.apply(Mutation.newBuilder()
+                .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(taskId).setState(desired))
+                .build());
+    }
+
+    @Test
+    void aDrainPeriodHoldsForTasksThatRun() throws Exception {
+        service("web");
+        task("t1", "n1");
+        try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
+            assertThat(agent.welcomed().getChanged(0).hasDrainPeriod()).isFalse();
+            Duration period = Duration.newBuilder().setSeconds(30).build();
+            state.apply(Mutation.newBuilder()
+                    .setPutService(stored("web").toBuilder()
+                            .setEndpoint(EndpointSpec.newBuilder().setDrainPeriod(period)))
+                    .build());
+            assertThat(agent.next().getAssignments().getChanged(0).getDrainPeriod()).isEqualTo(period);
+        }
+    }
+}

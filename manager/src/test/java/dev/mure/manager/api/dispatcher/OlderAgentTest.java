@@ -1,0 +1,178 @@
+package dev.mure.manager.api.dispatcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.Plan;
+import dev.mure.manager.planning.PlanningRound;
+import dev.mure.manager.planning.orchestrator.Planners;
+import dev.mure.manager.state.store.ApplyResult;
+import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Assignment;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.NodeState;
+import dev.mure.v1.ObserveTask;
+import dev.mure.v1.OpenSession;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.SetNodeState;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
+import dev.mure.v1.Transaction;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A service asks for what only newer agents do, and node n1 has an agent that is replaced by an older one. */
+class OlderAgentTest {
+
+    private final AtomicInteger lastId = new AtomicInteger();
+    private final PlanningRound round = new PlanningRound(Planners.inOrder(() -> "t" + lastId.incrementAndGet()));
+    private ClusterState state = ClusterState.empty();
+    private int sessions;
+
+    private void commit(Mutation.Builder... mutations) {
+        Changes changes = apply(Stream.of(mutations).map(Mutation.Builder::build).toList());
+        Plan plan = round.run(state, changes, 0);
+        Changes _ = apply(plan.mutations());
+    }
+
+    private Changes apply(List<Mutation> mutations) {
+        ClusterState before = state;
+        ApplyResult applied = Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(mutations).build());
+        state = applied.state();
+        return Changes.between(before, applied.delta(), state);
+    }
+
+    private void agent(String node, int level, String... unsupported) {
+        commit(Mutation.newBuilder()
+                .setOpenSession(OpenSession.newBuilder()
+                        .setNodeId(node)
+                        .setSessionId("session" + ++sessions)
+                        .setDescription(NodeDescription.newBuilder()
+                                .setFeatureLevel(level)
+                                .addAllUnsupported(List.of(unsupported)))));
+    }
+
+    private void cluster(String... nodes) {
+        commit(Mutation.newBuilder()
+                .setPutCluster(Cluster.newBuilder().setId("c").setFeatureLevel(2).setTaskHistoryLimit(5)));
+        for (String node : nodes) {
+            commit(Mutation.newBuilder()
+                    .setPutNode(
+                            PutNode.newBuilder().setId(node).setName(node).setAvailability(Node.Availability.ACTIVE)));
+        }
+    }
+
+    private void readOnlyService() {
+        commit(Mutation.newBuilder()
+                .setPutRevision(Revision.newBuilder()
+                        .setServiceId("web")
+                        .setNumber(1)
+                        .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setReadOnly(true)))),
+                Mutation.newBuilder()
+                        .setPutService(Service.newBuilder()
+                                .setId("web")
+                                .setName("web")
+                                .setRevision(1)
+                                .setReplicated(ReplicatedMode.newBuilder().setReplicas(1))));
+    }
+
+    private Task newest() {
+        return state.tasksOfService("web").getLast();
+    }
+
+    private void observe(TaskState seen) {
+        Task task = newest();
+        commit(Mutation.newBuilder()
+                .setObserveTask(ObserveTask.newBuilder()
+                        .setTaskId(task.getId())
+                        .setNodeId(task.getNodeId())
+                        .setSessionId("session" + sessions)
+                        .setStatus(TaskStatus.newBuilder().setState(seen))));
+    }
+
+    private List<String> told(String node) {
+        return new NodeAssignments(node).complete(state, List.of()).stream()
+                .flatMap(part -> part.getChangedList().stream())
+                .filter(assignment -> assignment.getObserved().getNumber() <= TaskState.TASK_STATE_RUNNING_VALUE)
+                .map(Assignment::getTaskId).toList();
+    }
+
+    @Test
+    void aTaskGoesOnlyToAgentsThatDoAllItAsksFor() {
+        cluster("n1", "n2", "n3", "n4");
+        agent("n1", 0);
+        agent("n2", 1);
+        agent("n3", 2, "container.read_only");
+        readOnlyService();
+        assertThat(newest().getNodeId()).isEmpty();
+        assertThat(newest().getStatus().getError())
+                .isEqualTo("no suitable node (2 nodes run an older agent; not supported by the runtime of 1 node)"
+                        + ": can't be done: container.read_only");
+        agent("n4", 2, "container.something_else");
+        assertThat(newest().getNodeId()).isEqualTo("n4");
+        assertThat(told("n4")).containsExactly(newest().getId());
+    }
+
+    @Test
+    void aNodeWhoseEngineIsInTroubleTakesNoNewTasks() {
+        cluster("n1");
+        agent("n1", 2);
+        commit(Mutation.newBuilder()
+                .setSetNodeState(SetNodeState.newBuilder()
+                        .setNodeId("n1")
+                        .setState(NodeState.NODE_STATE_READY)
+                        .setMessage("the engine is away")));
+        readOnlyService();
+        assertThat(newest().getStatus().getError())
+                .isEqualTo("no suitable node (1 node not available for new tasks): on n1 the engine is away");
+        commit(Mutation.newBuilder()
+                .setSetNodeState(SetNodeState.newBuilder().setNodeId("n1").setState(NodeState.NODE_STATE_READY)));
+        assertThat(newest().getNodeId()).isEqualTo("n1");
+    }
+
+    @Test
+    void whatAnOlderAgentWouldMakeWithoutAWordIsMadeElsewhere() {
+        cluster("n1", "n2");
+        agent("n1", 2);
+        readOnlyService();
+        Task placed = newest();
+        assertThat(told("n1")).containsExactly(placed.getId());
+
+        agent("n1", 1);
+
+        assertThat(told("n1")).isEmpty();
+        assertThat(newest().getId()).isNotEqualTo(placed.getId());
+        assertThat(newest().getStatus().getError()).isEqualTo("no suitable node (1 node runs an older agent)");
+        agent("n2", 2);
+        assertThat(newest().getNodeId()).isEqualTo("n2");
+        observe(TaskState.TASK_STATE_READY);
+        assertThat(state.task(placed.getId()).orElseThrow().getDesired().getState())
+                .isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+    }
+
+    @Test
+    void whatANewerAgentHasMadeGoesOn() {
+        cluster("n1");
+        agent("n1", 2);
+        readOnlyService();
+        observe(TaskState.TASK_STATE_RUNNING);
+        Task running = newest();
+
+        agent("n1", 1);
+
+        assertThat(newest()).isEqualTo(running);
+        assertThat(told("n1")).containsExactly(running.getId());
+    }
+}

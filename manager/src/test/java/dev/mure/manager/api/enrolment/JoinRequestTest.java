@@ -1,0 +1,240 @@
+package dev.mure.manager.api.enrolment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.TestTrust;
+import dev.mure.manager.state.store.StateDelta;
+import dev.mure.node.DataDirectory;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.trust.CredentialFile;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.CertificateEnroller;
+import dev.mure.trust.JoinToken;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.UnknownKeyException;
+import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.trust.grpc.JoinRequest;
+import dev.mure.trust.grpc.JoinResult;
+import dev.mure.trust.grpc.RenewalCall;
+import dev.mure.trust.grpc.RejoinRequest;
+import dev.mure.v1.EnrolNode;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NodeEnrolment;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Nodes that join and renew through a follower, over real TLS. */
+class JoinRequestTest {
+
+    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final String NODE = "node100000000000000000000";
+
+    @TempDir
+    private Path dir;
+    private DataDirectory directory;
+    private InMemoryManager leader;
+    private InMemoryManager follower;
+
+    @BeforeEach
+    void open() throws IOException {
+        directory = DataDirectory.open(dir.resolve("node"));
+        leader = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
+        follower = new InMemoryManager("m2", new FakeState(), Duration.ofSeconds(5));
+        leader.initialise();
+        leader.listManager(follower);
+        follower.decisions.leading(false);
+        follower.leadership.leader = Optional.of("m1");
+        follower.state.set(leader.state.current(), StateDelta.RESTORED);
+    }
+
+    @AfterEach
+    void close() {
+        leader.close();
+        follower.close();
+    }
+
+    @Test
+    void aNodeJoinsOnceAndKeepsWhatItGot() throws Exception {
+        JoinResult joined = join(NodeRole.WORKER, token(NodeRole.WORKER));
+        assertThat(joined.credentials().identity().nodeId()).isEqualTo(NODE);
+        assertThat(joined.index()).isEqualTo(leader.state.current().index());
+        assertThat(new CredentialFile(directory).read()).contains(joined.credentials());
+        assertThat(join(NodeRole.WORKER, token(NodeRole.WORKER)).credentials()).isEqualTo(joined.credentials());
+        assertThat(leader.state.current().index()).isEqualTo(joined.index());
+    }
+
+    @Test
+    void aWorkersTokenMakesNoManager() {
+        assertThatThrownBy(() -> join(NodeRole.MANAGER, token(NodeRole.WORKER)))
+                .isInstanceOf(EnrolmentRefusedException.class).hasMessageContaining("mure swarm join-token manager");
+        assertThat(leader.state.current().node(NODE)).isEmpty();
+    }
+
+    @Test
+    void aWorkerBecomesAManagerBecauseItShowsItsCertificate() throws Exception {
+        join(NodeRole.WORKER, token(NodeRole.WORKER));
+        assertThat(join(NodeRole.MANAGER, token(NodeRole.MANAGER)).credentials().identity().role())
+                .isEqualTo(NodeRole.MANAGER);
+    }
+
+    @Test
+    void aTokenOfAnotherClusterIsNotShown() {
+        assertThatThrownBy(
+                () -> join(NodeRole.WORKER, new TestTrust(InMemoryManager.CLUSTER_ID).token(NodeRole.WORKER)))
+                .isInstanceOf(EnrolmentRefusedException.class)
+                .hasMessageContaining("remote CA does not match fingerprint");
+    }
+
+    @Test
+    void aRefusalIsFinal() {
+        JoinToken wrong = JoinToken.of(InMemoryManager.TRUST.authority.root(),
+                JoinToken.newSecret(InMemoryManager.TRUST.random));
+        assertThatThrownBy(() -> join(NodeRole.WORKER, wrong)).isInstanceOf(EnrolmentRefusedException.class)
+                .hasMessageContaining("refuses: a valid join token is necessary");
+    }
+
+    @Test
+    void anAgentWithAManagersTokenIsAWorker() throws Exception {
+        assertThat(join(NodeRole.WORKER, token(NodeRole.MANAGER)).credentials().identity().role())
+                .isEqualTo(NodeRole.WORKER);
+    }
+
+    @ParameterizedTest
+    @EnumSource(NodeRole.class)
+    void aNodeWhoseCertificateHasExpiredGetsAnotherOneWithAToken(NodeRole role) throws Exception {
+        Credentials expired = expired(role);
+        Credentials anew = join(role, token(role)).credentials();
+        assertThat(anew.identity()).isEqualTo(expired.identity());
+        assertThat(anew.isGood(Instant.now())).isTrue();
+        assertThat(new CredentialFile(directory).read()).contains(anew);
+        assertThat(join(role, token(role)).credentials()).isEqualTo(anew);
+    }
+
+    @Test
+    void anExpiredCertificateIsExchangedForTheSameKeyOnly() throws Exception {
+        expired(NodeRole.WORKER);
+        new CredentialFile(directory).write(expiredCredentials(NodeRole.WORKER));
+        assertThatThrownBy(() -> join(NodeRole.WORKER, token(NodeRole.WORKER)))
+                .isInstanceOf(EnrolmentRefusedException.class)
+                .hasMessageContaining("is in the cluster already, with another key");
+    }
+
+    @ParameterizedTest
+    @EnumSource(NodeRole.class)
+    void aNodeThatWasAwayWhileTheRootWasReplacedGetsAnotherCertificateWithAToken(NodeRole role) throws Exception {
+        Credentials outdated = known(role, new TestTrust(InMemoryManager.CLUSTER_ID).credentials(NODE, role));
+        Credentials anew = join(role, token(role)).credentials();
+        assertThat(anew.identity()).isEqualTo(outdated.identity());
+        assertThat(anew.root()).isEqualTo(InMemoryManager.TRUST.authority.root());
+    }
+
+    @ParameterizedTest
+    @EnumSource(NodeRole.class)
+    void aNodeWhoseCertificateHasExpiredComesBackWithoutAToken(NodeRole role) throws Exception {
+        Credentials expired = expired(role);
+        Credentials anew = new RejoinRequest(directory, List.of(follower.address())).untilAnswered(expired);
+        assertThat(anew.identity()).isEqualTo(expired.identity());
+        assertThat(anew.isGood(Instant.now())).isTrue();
+        assertThat(new CredentialFile(directory).read()).contains(anew);
+    }
+
+    @Test
+    void aRemovedNodeDoesNotComeBackByItsKey() throws Exception {
+        Credentials expired = expired(NodeRole.WORKER);
+        leader.state.apply(Mutation.newBuilder().setRemoveNode(NODE).build());
+        assertThatThrownBy(() -> new RejoinRequest(directory, List.of(follower.address())).untilAnswered(expired))
+                .isInstanceOf(UnknownKeyException.class).hasMessageContaining("was removed from this cluster");
+    }
+
+    /** The state knows a newer key by then, of a renewal whose answer never arrived. */
+    @Test
+    void aNodeWhoseLastRenewalWasCutOffComesBackWithTheKeyBefore() throws Exception {
+        Credentials expired = expired(NodeRole.WORKER);
+        leader.state.apply(Mutation.newBuilder()
+                .setEnrolNode(EnrolNode.newBuilder().setNodeId(NODE).setName("host").setEnrolment(
+                        NodeEnrolment.newBuilder().setRole(ClusterAuthority.role(NodeRole.WORKER))
+                                .setKeyDigest(ByteString.copyFromUtf8("of a certificate that nobody has"))
+                                .setPreviousKeyDigest(ByteString.copyFrom(expired.keyDigest()))))
+                .build());
+        assertThat(join(NodeRole.WORKER, token(NodeRole.WORKER)).credentials().identity())
+                .isEqualTo(expired.identity());
+    }
+
+    @Test
+    void aTokenThatIsOfNoUseTakesNoGoodCertificateAway() throws Exception {
+        Credentials good = join(NodeRole.WORKER, token(NodeRole.WORKER)).credentials();
+        JoinToken stray = new TestTrust(InMemoryManager.CLUSTER_ID).token(NodeRole.WORKER);
+        assertThat(join(NodeRole.WORKER, stray).credentials()).isEqualTo(good);
+        assertThat(new CredentialFile(directory).read()).contains(good);
+    }
+
+    /** A node that was let in and came back too late. */
+    private Credentials expired(NodeRole role) throws IOException {
+        return known(role, expiredCredentials(role));
+    }
+
+    private Credentials known(NodeRole role, Credentials expired) throws IOException {
+        new CredentialFile(directory).write(expired);
+        leader.state.apply(Mutation.newBuilder()
+                .setEnrolNode(EnrolNode.newBuilder().setNodeId(NODE).setName("host").setEnrolment(
+                        NodeEnrolment.newBuilder().setRole(ClusterAuthority.role(role))
+                                .setKeyDigest(ByteString.copyFrom(expired.keyDigest()))
+                                .setRootDigest(ByteString.copyFrom(expired.root().digest()))))
+                .build());
+        return expired;
+    }
+
+    private static Credentials expiredCredentials(NodeRole role) {
+        return InMemoryManager.TRUST.credentials(NODE, role,
+                Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(1));
+    }
+
+    @Test
+    void aNodeRenewsWithItsOwnCertificate() throws Exception {
+        JoinResult joined = join(NodeRole.WORKER, token(NodeRole.WORKER));
+        ManagedChannel channel = NettyChannelBuilder.forTarget("dns:///" + follower.address())
+                .sslContext(GrpcTls.client(new NodeTls(joined.credentials())))
+                .build();
+        try {
+            assertThat(new CertificateEnroller(new CredentialFile(directory)).next(joined.credentials(),
+                    request -> RenewalCall.on(channel, request)).identity())
+                    .isEqualTo(joined.credentials().identity());
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void whoLeavesItToTheTokenIsWhatItIsFor() throws Exception {
+        JoinResult joined = new JoinRequest(directory, NODE, "host", Optional.empty(), token(NodeRole.MANAGER),
+                List.of(follower.address())).join(SOON);
+        assertThat(joined.credentials().identity().role()).isEqualTo(NodeRole.MANAGER);
+    }
+
+    private JoinResult join(NodeRole wanted, JoinToken token) throws Exception {
+        return new JoinRequest(directory, NODE, "host", Optional.of(wanted), token, List.of(follower.address()))
+                .join(SOON);
+    }
+
+    private static JoinToken token(NodeRole role) {
+        return InMemoryManager.TRUST.token(role);
+    }
+}

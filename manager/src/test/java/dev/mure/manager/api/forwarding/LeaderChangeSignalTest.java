@@ -1,0 +1,47 @@
+package dev.mure.manager.api.forwarding;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Far shorter than what each waits for without news. */
+@Timeout(20)
+class LeaderChangeSignalTest {
+
+    private static final Duration LONG = Duration.ofMinutes(10);
+
+    private final LeaderChangeSignal news = new LeaderChangeSignal();
+
+    @Test
+    void wakesAllThatWait() throws Exception {
+        int seen = news.latest();
+        Thread one = Thread.ofVirtual().start(() -> await(seen));
+        Thread other = Thread.ofVirtual().start(() -> await(seen));
+        news.tell();
+        one.join();
+        other.join();
+    }
+
+    @Test
+    void newsBetweenTheLookAndTheWaitIsNotMissed() throws Exception {
+        int seen = news.latest();
+        news.tell();
+        news.await(seen, LONG);
+        assertThat(news.latest()).isNotEqualTo(seen);
+    }
+
+    @Test
+    void withoutNewsTheWaitEnds() throws Exception {
+        news.await(news.latest(), Duration.ofMillis(1));
+    }
+
+    private void await(int seen) {
+        try {
+            news.await(seen, LONG);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,223 @@
+package dev.mure.manager.api.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import com.google.protobuf.ByteString;
+import dev.mure.features.MethodRules;
+import dev.mure.manager.api.common.BytesMarshaller;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.MethodSchema;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.common.TestTrust;
+import dev.mure.manager.api.forwarding.LeaderClient;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.OperatorRole;
+import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.v1.Callers;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.DispatchGrpc;
+import dev.mure.v1.EnrolmentGrpc;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.PeerGrpc;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.RevokedKey;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Makes every call as every kind of caller over real TLS, and holds what happens against the table in docs/developers/access.md. */
+class AccessMatrixTest {
+
+    private static final Path DOCUMENT = Path.of("../docs/developers/access.md");
+    private static final String REMOVED = "gone";
+    private static final Set<Status.Code> NO = EnumSet.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);
+    private static final String CLUSTER = "0cluster00000000000000000";
+    private static final List<ServiceDescriptor> OURS =
+            List.of(ControlGrpc.getServiceDescriptor(), DispatchGrpc.getServiceDescriptor(),
+                    PeerGrpc.getServiceDescriptor(), EnrolmentGrpc.getServiceDescriptor());
+
+    private final TestTrust trust = new TestTrust(CLUSTER);
+    private final FakeState state = new FakeState();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final Credentials demoted = trust.credentials("d1", NodeRole.MANAGER);
+    private GrpcServer door;
+
+    @BeforeEach
+    void open() throws IOException {
+        state.apply(Mutation.newBuilder()
+                .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setTrust(trust.inState())
+                        .addRevokedKeys(RevokedKey.newBuilder()
+                                .setKeyDigest(ByteString.copyFrom(demoted.keyDigest()))))
+                .build());
+        for (String node : List.of("m1", "w1", "d1", REMOVED)) {
+            state.apply(Mutation.newBuilder()
+                    .setPutNode(PutNode.newBuilder().setId(node).setAvailability(Node.Availability.ACTIVE))
+                    .build());
+        }
+        state.apply(Mutation.newBuilder().setRemoveNode(REMOVED).build());
+        door = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), GrpcTls.server(tls("m1")),
+                new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty, services(OURS));
+        door.start();
+    }
+
+    @AfterEach
+    void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        door.close();
+    }
+
+    @Test
+    void everyCallIsAllowedOrRefusedAsTheDocumentSays() throws Exception {
+        Map<String, Channel> callers = new LinkedHashMap<>();
+        callers.put("nobody", connect(GrpcTls.joining(trust.token(NodeRole.WORKER))));
+        callers.put("worker", connect(GrpcTls.client(new NodeTls(trust.credentials("w1", NodeRole.WORKER)))));
+        callers.put("manager", connect(GrpcTls.client(tls("m1"))));
+        callers.put("demoted manager", connect(GrpcTls.client(new NodeTls(demoted))));
+        callers.put("removed worker",
+                connect(GrpcTls.client(new NodeTls(trust.credentials(REMOVED, NodeRole.WORKER)))));
+        callers.put("removed manager", connect(GrpcTls.client(tls(REMOVED))));
+        callers.put("admin", connect(trust.operator("alice", OperatorRole.ADMIN).grpc()));
+        callers.put("read-only", connect(trust.operator("bob", OperatorRole.READ_ONLY).grpc()));
+
+        Map<String, String> document = document(List.copyOf(callers.keySet()));
+        Set<String> rows = new HashSet<>();
+        for (ServiceDescriptor service : OURS) {
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                String row = MethodRules.callers(MethodSchema.of(method)).name();
+                rows.add(row);
+                assertThat(answers(callers, method)).as(method.getFullMethodName()).isEqualTo(document.get(row));
+            }
+        }
+        assertThat(rows).isEqualTo(document.keySet());
+        assertThat(answers(callers, HealthGrpc.getCheckMethod())).isEqualTo(document.get(Callers.CALLERS_ALL.name()));
+        assertThat(answers(callers, HealthGrpc.getWatchMethod()))
+                .isEqualTo("no | yes | yes | yes | no | no | yes | yes");
+        for (MethodDescriptor<?, ?> look : List.of(ServerReflectionGrpc.getServerReflectionInfoMethod(),
+                io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServerReflectionInfoMethod())) {
+            assertThat(answers(callers, look)).isEqualTo(document.get(Callers.CALLERS_READERS.name()));
+        }
+    }
+
+    /** Its client is to ask another manager, and must not hear that it may not do what it asked. */
+    @Test
+    void whatADemotedManagerPassesOnIsNotTaken() {
+        Metadata headers = new Metadata();
+        headers.put(LeaderClient.FORWARDED, "1");
+        headers.put(Caller.HEADER, Caller.ON_THIS_MACHINE.header());
+        Channel demotedManager = ClientInterceptors.intercept(connect(GrpcTls.client(new NodeTls(demoted))),
+                MetadataUtils.newAttachHeadersInterceptor(headers));
+
+        assertThatExceptionOfType(StatusRuntimeException.class)
+                .isThrownBy(() -> ControlGrpc.newBlockingStub(demotedManager)
+                        .createService(CreateServiceRequest.getDefaultInstance()))
+                .satisfies(
+                        e -> assertThat(Statuses.saysNotLeading(e.getStatus(), Objects.requireNonNull(e.getTrailers())))
+                                .as("%s", e).isTrue());
+    }
+
+    private static String answers(Map<String, Channel> callers, MethodDescriptor<?, ?> method) {
+        return callers.values().stream().map(caller -> answer(caller, method)).collect(Collectors.joining(" | "));
+    }
+
+    /** By whom a method is for the cells of the row. */
+    private static Map<String, String> document(List<String> callers) throws IOException {
+        List<String> lines = Files.readAllLines(DOCUMENT);
+        assertThat(lines).contains("| Callers | " + String.join(" | ", callers) + " |");
+        return lines.stream().filter(line -> line.startsWith("| `CALLERS_")).map(line -> line.split("`", 3))
+                .collect(Collectors.toMap(parts -> parts[1],
+                        parts -> parts[2].substring(" | ".length(), parts[2].length() - " |".length())));
+    }
+
+    private static String answer(Channel caller, MethodDescriptor<?, ?> method) {
+        return NO.contains(call(caller, method)) ? "no" : "yes";
+    }
+
+    private static Status.Code call(Channel caller, MethodDescriptor<?, ?> method) {
+        try {
+            // The first answer says enough; some calls would go on.
+            boolean _ = ClientCalls.blockingServerStreamingCall(caller, bytes(method),
+                    CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS), new byte[0]).hasNext();
+            return Status.Code.OK;
+        } catch (StatusRuntimeException e) {
+            // Only a call that got through or was refused says anything.
+            assertThat(e.getStatus().getCode()).as("%s: %s", method.getFullMethodName(), e)
+                    .isNotIn(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
+            return e.getStatus().getCode();
+        }
+    }
+
+    private NodeTls tls(String manager) {
+        return new NodeTls(trust.credentials(manager, NodeRole.MANAGER));
+    }
+
+    private Channel connect(SslContext tls) {
+        ManagedChannel channel =
+                NettyChannelBuilder.forTarget("dns:///127.0.0.1:" + door.port())
+                        .sslContext(tls)
+                        .overrideAuthority(NodeRole.MANAGER.unit())
+                        .build();
+        channels.add(channel);
+        return channel;
+    }
+
+    /** The same calls, whose handlers say that they were reached. */
+    private static List<ServerServiceDefinition> services(List<ServiceDescriptor> services) {
+        List<ServerServiceDefinition> all = new ArrayList<>();
+        for (ServiceDescriptor service : services) {
+            ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service.getName());
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                builder.addMethod(bytes(method), (call, headers) -> {
+                    call.close(Status.ABORTED.withDescription("reached"), new Metadata());
+                    return new ServerCall.Listener<>() {};
+                });
+            }
+            all.add(builder.build());
+        }
+        return all;
+    }
+
+    private static MethodDescriptor<byte[], byte[]> bytes(MethodDescriptor<?, ?> method) {
+        return BytesMarshaller.of(method, MethodDescriptor.MethodType.SERVER_STREAMING);
+    }
+}

@@ -1,0 +1,79 @@
+package dev.mure.manager.api.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.v1.ControlGrpc;
+import io.grpc.ManagedChannel;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1alpha.ServerReflectionGrpc;
+import io.grpc.reflection.v1alpha.ServerReflectionRequest;
+import io.grpc.reflection.v1alpha.ServerReflectionResponse;
+import io.grpc.reflection.v1alpha.ServiceResponse;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What clients of gRPC take for granted at a server. */
+class GrpcServerTest {
+
+    private InMemoryManager manager;
+    private ManagedChannel channel;
+
+    @BeforeEach
+    void open() throws IOException {
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
+        manager.initialise();
+        channel = manager.connect();
+    }
+
+    @AfterEach
+    void close() {
+        channel.shutdownNow();
+        manager.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", ControlGrpc.SERVICE_NAME})
+    void tellsTheHealthOfAServiceByItsName(String service) {
+        assertThat(HealthGrpc.newBlockingStub(channel)
+                .check(HealthCheckRequest.newBuilder().setService(service).build())
+                .getStatus()).isEqualTo(ServingStatus.SERVING);
+    }
+
+    /** Older clients know no other reflection. */
+    @Test
+    void describesItselfToOlderClients() throws Exception {
+        CompletableFuture<ServerReflectionResponse> answer = new CompletableFuture<>();
+        StreamObserver<ServerReflectionRequest> asking =
+                ServerReflectionGrpc.newStub(channel).serverReflectionInfo(new StreamObserver<>() {
+                    @Override
+                    public void onNext(ServerReflectionResponse response) {
+                        answer.complete(response);
+                    }
+
+                    @Override
+                    public void onError(Throwable e) {
+                        answer.completeExceptionally(e);
+                    }
+
+                    @Override
+                    public void onCompleted() {}
+                });
+        asking.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
+        assertThat(answer.get(10, TimeUnit.SECONDS).getListServicesResponse().getServiceList())
+                .extracting(ServiceResponse::getName)
+                .contains(ControlGrpc.SERVICE_NAME);
+        asking.onCompleted();
+    }
+}

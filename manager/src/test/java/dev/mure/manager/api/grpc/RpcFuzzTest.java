@@ -1,0 +1,186 @@
+package dev.mure.manager.api.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Message;
+import dev.mure.fuzz.Fuzz;
+import dev.mure.manager.api.common.LocalAgentReporter;
+import dev.mure.manager.api.common.BytesMarshaller;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.ImmediateDecisions;
+import dev.mure.manager.api.common.RandomMessages;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.common.TestCallers;
+import dev.mure.manager.api.dispatcher.Dispatcher;
+import dev.mure.manager.api.streams.AgentStreams;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.PutNode;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.Server;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Every call of every service with random messages, and with bytes that are no message. The answer may be a refusal; it may not be that of
+ * a handler that threw, and the manager goes on serving.
+ */
+@Timeout(900)
+@Tag("random")
+class RpcFuzzTest {
+
+    /** What a handler that threw is answered as. */
+    private static final Set<Status.Code> CRASHED = EnumSet.of(Status.Code.UNKNOWN, Status.Code.INTERNAL);
+    private static final Set<String> LEAVING = Set.of("mure.v1.Control/LeaveSwarm");
+
+    private InMemoryManager manager;
+    private Dispatcher dispatcher;
+    private Server server;
+    private ManagedChannel channel;
+
+    @BeforeEach
+    void open() throws IOException {
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(50));
+        manager.initialise();
+        manager.state.apply(Mutation.newBuilder()
+                .setPutNode(PutNode.newBuilder().setId("n1").setAvailability(Node.Availability.ACTIVE))
+                .build());
+        dispatcher = new Dispatcher("m1", manager.state, manager.leadership,
+                LocalAgentReporter.to(new ImmediateDecisions(manager.state)), () -> "s1", System::nanoTime);
+        dispatcher.start();
+        String name = InProcessServerBuilder.generateName();
+        InProcessServerBuilder builder =
+                InProcessServerBuilder.forName(name).executor(Executors.newVirtualThreadPerTaskExecutor());
+        for (ServerServiceDefinition service : services()) {
+            builder.addService(service);
+        }
+        server = builder.build().start();
+        channel = InProcessChannelBuilder.forName(name).build();
+    }
+
+    private List<ServerServiceDefinition> services() {
+        List<ServerServiceDefinition> services = new ArrayList<>();
+        for (ServerServiceDefinition service : manager.services) {
+            services.add(ServerInterceptors.intercept(service,
+                    TestCallers.by(_ -> new Caller(Caller.Kind.MANAGER, "m1"))));
+        }
+        services.add(ServerInterceptors.intercept(
+                dispatcher.service(new AgentStreams("m1", manager.state, dispatcher, () -> "id")::arrived)
+                        .bindService(),
+                TestCallers.by(_ -> TestCallers.worker("n1"))));
+        return services;
+    }
+
+    @AfterEach
+    void close() {
+        channel.shutdownNow();
+        server.shutdownNow();
+        dispatcher.close();
+        manager.close();
+    }
+
+    @Test
+    void randomMessages() {
+        List<MethodDescriptor<?, ?>> methods = methods();
+        for (int run = 0; run < Fuzz.runs(); run++) {
+            MethodDescriptor<?, ?> method = methods.get(run % methods.size());
+            Message request = new RandomMessages(Fuzz.random(run)).like(prototype(method));
+            assertAnswered(method, request.toByteArray(), run + ": " + request);
+        }
+        assertServing();
+    }
+
+    @Test
+    void bytesThatAreNoMessage() {
+        List<byte[]> good = new ArrayList<>();
+        for (MethodDescriptor<?, ?> method : methods()) {
+            good.add(new RandomMessages(Fuzz.random(1)).like(prototype(method)).toByteArray());
+        }
+        List<MethodDescriptor<?, ?>> methods = methods();
+        int[] run = {0};
+        Fuzz.refusing().bytes(good, bytes -> {
+            MethodDescriptor<?, ?> method = methods.get(run[0]++ % methods.size());
+            assertAnswered(method, bytes, "bytes");
+        });
+        assertServing();
+    }
+
+    private List<MethodDescriptor<?, ?>> methods() {
+        List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
+        for (ServerServiceDefinition service : services()) {
+            service.getServiceDescriptor().getMethods().stream()
+                    .filter(method -> !LEAVING.contains(method.getFullMethodName()))
+                    .forEach(methods::add);
+        }
+        return methods;
+    }
+
+    private static Message prototype(MethodDescriptor<?, ?> method) {
+        return (Message) Objects.requireNonNull(
+                ((PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype());
+    }
+
+    /** Streams are left after their first answer; those that wait for a change may be silent. */
+    private void assertAnswered(MethodDescriptor<?, ?> method, byte[] request, String what) {
+        Status status = Status.OK;
+        try {
+            boolean _ = ClientCalls.blockingServerStreamingCall(channel, bytes(method),
+                    CallOptions.DEFAULT.withDeadlineAfter(300, TimeUnit.MILLISECONDS), request).hasNext();
+        } catch (StatusRuntimeException e) {
+            status = e.getStatus();
+        }
+        String text = String.valueOf(status.getDescription());
+        boolean crashed = CRASHED.contains(status.getCode()) && !text.startsWith("outcome unknown")
+                && isMessage(method, request);
+        assertThat(crashed).as("%s answers %s to %s", method.getFullMethodName(), status, what).isFalse();
+    }
+
+    /** Whether bytes can be read at all; if not, gRPC itself answers, and in the same words as to a handler that threw. */
+    private static boolean isMessage(MethodDescriptor<?, ?> method, byte[] bytes) {
+        try {
+            return prototype(method).getParserForType().parseFrom(bytes) != null;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private void assertServing() {
+        assertThat(ControlGrpc.newBlockingStub(channel)
+                .createService(CreateServiceRequest.newBuilder()
+                        .setSpec(SpecSamples.redis("after-all", "redis:3.0.6"))
+                        .build())
+                .getId()).isNotEmpty();
+    }
+
+    private static MethodDescriptor<byte[], byte[]> bytes(MethodDescriptor<?, ?> method) {
+        return BytesMarshaller.of(method, method.getType() == MethodDescriptor.MethodType.UNARY
+                ? MethodDescriptor.MethodType.SERVER_STREAMING
+                : method.getType());
+    }
+}

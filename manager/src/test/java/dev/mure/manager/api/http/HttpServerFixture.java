@@ -1,0 +1,151 @@
+package dev.mure.manager.api.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.common.TestOperator;
+import dev.mure.manager.api.docker.DockerApi;
+import dev.mure.manager.api.grpc.AccessControl;
+import dev.mure.manager.state.limits.HttpTimeouts;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.OperatorRole;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.CreateServiceResponse;
+import io.grpc.ServerInterceptors;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An HTTP door with the Connect bridge: real Jetty on a Unix socket and on TCP, real services behind it. */
+abstract class HttpServerFixture {
+
+    static final TestOperator ADMIN = InMemoryManager.TRUST.operator("alice", OperatorRole.ADMIN);
+    static final TestOperator READER = InMemoryManager.TRUST.operator("bob", OperatorRole.READ_ONLY);
+
+    static final int LONG = 8 << 20;
+
+    @TempDir
+    Path directory;
+
+    InMemoryManager manager;
+    private InProcessChannel calls;
+    HttpApiServer door;
+    Optional<String> trouble = Optional.empty();
+    private final HttpTimeouts timeout;
+    final CountDownLatch arrived = new CountDownLatch(1);
+
+    HttpServerFixture(HttpTimeouts timeout) {
+        this.timeout = timeout;
+    }
+
+    HttpServerFixture() {
+        this(HttpTimeouts.USUAL);
+    }
+
+    @BeforeEach
+    void open() throws IOException {
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
+        manager.initialise();
+        calls = new InProcessChannel(
+                List.of(ServerInterceptors.intercept(manager.services.getFirst(), AccessControl.named())));
+        HttpAuthentication callers =
+                new HttpAuthentication(new AccessControl(manager.state, InstantSource.system(), System::nanoTime));
+        door = new HttpApiServer(new HttpApiServer.Socket(directory.resolve("mure.sock"), Optional.empty()),
+                Optional.of(new HttpApiServer.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        new NodeTls(InMemoryManager.TRUST.credentials("m1", NodeRole.MANAGER)).callersContext())),
+                timeout, List.of(new Arrivals(), new ConnectBridge(calls, callers, timeout),
+                        new DockerApiHandler(calls, callers, new DockerApi(new Random(1)), timeout),
+                        new HealthHandler(() -> trouble)));
+        door.start();
+    }
+
+    /** Notes what comes and leaves it to others, but for a page that is longer than what sockets hold. */
+    private final class Arrivals extends Handler.Abstract {
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) {
+            arrived.countDown();
+            if (Request.getPathInContext(request).equals("/long")) {
+                response.getHeaders().put("Content-Length", LONG);
+                response.write(true, ByteBuffer.allocate(LONG), callback);
+                return true;
+            }
+            return false;
+        }
+    }
+
+    @AfterEach
+    void close() {
+        door.close();
+        calls.close();
+        manager.close();
+    }
+
+    SocketAddress unix() {
+        return UnixDomainSocketAddress.of(directory.resolve("mure.sock"));
+    }
+
+    InetSocketAddress tcp() {
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), door.tcpPort());
+    }
+
+    RawHttp as(TestOperator operator) throws IOException {
+        return new RawHttp(tcp(), operator.jdk());
+    }
+
+    RawHttp.Whole send(String method, String path, String body) throws IOException {
+        try (RawHttp client = new RawHttp(unix())) {
+            client.send(method, path, body.isEmpty() ? "" : "application/json", utf8(body));
+            RawHttp.Head head = client.head();
+            return new RawHttp.Whole(head.status(), head.headers(), client.body(head));
+        }
+    }
+
+    JsonElement get(String path) throws IOException {
+        RawHttp.Whole answer = send("GET", path, "");
+        assertThat(answer.status()).as(answer.text()).isEqualTo(200);
+        assertThat(answer.headers()).containsEntry("content-type", "application/json");
+        return JsonParser.parseString(answer.text());
+    }
+
+    String create(String name) throws IOException {
+        try (RawHttp client = new RawHttp(unix())) {
+            byte[] create =
+                    CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis(name, "redis:3.0.6")).build()
+                            .toByteArray();
+            return CreateServiceResponse
+                    .parseFrom(client.post("/mure.v1.Control/CreateService", "application/proto", create).body())
+                    .getId();
+        }
+    }
+
+    static byte[] envelope(byte[] message) {
+        return StreamFrame.of(StreamFrame.MESSAGE, message).array();
+    }
+
+    static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+}

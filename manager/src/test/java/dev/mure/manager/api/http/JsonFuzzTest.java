@@ -1,0 +1,67 @@
+package dev.mure.manager.api.http;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import dev.mure.fuzz.Fuzz;
+import dev.mure.manager.api.common.RandomMessages;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.ListTasksRequest;
+import dev.mure.v1.UpdateServiceRequest;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Bodies of HTTP requests. */
+@Timeout(600)
+@Tag("random")
+class JsonFuzzTest {
+
+    private static final List<Message> PROTOTYPES = List.of(CreateServiceRequest.getDefaultInstance(),
+            UpdateServiceRequest.getDefaultInstance(), ListTasksRequest.getDefaultInstance());
+
+    @Test
+    void json() throws IOException {
+        List<String> good =
+                new ArrayList<>(List.of("{}", "{\"spec\":{\"name\":\"web\",\"update\":{\"delay\":\"1.5s\"}}}",
+                        "{\"specVersion\":\"18446744073709551615\",\"ifRevision\":7}", "{\"specVersion\":1e3}",
+                        JsonFormat.printer()
+                                .print(CreateServiceRequest.newBuilder()
+                                        .setSpec(SpecSamples.redis("web", "redis:3.0.6")))));
+        for (int i = 0; i < 5; i++) {
+            good.add(printed(new RandomMessages(Fuzz.random(i)).like(CreateServiceRequest.getDefaultInstance())));
+        }
+        int[] run = {0};
+        Fuzz.refusing(IOException.class).texts(good, text -> MessageCodec.JSON.parse(text.getBytes(StandardCharsets.UTF_8),
+                PROTOTYPES.get(run[0]++ % PROTOTYPES.size())));
+    }
+
+    private static String printed(Message message) {
+        try {
+            return JsonFormat.printer().print(message);
+        } catch (IOException | IllegalArgumentException e) {
+            // A timestamp or duration that there is not.
+            return "{}";
+        }
+    }
+
+    @Test
+    void protobuf() {
+        List<byte[]> good = new ArrayList<>();
+        for (Message prototype : PROTOTYPES) {
+            good.add(new RandomMessages(Fuzz.random(1)).like(prototype).toByteArray());
+        }
+        Fuzz.refusing(IOException.class).bytes(good, bytes -> MessageCodec.PROTO.parse(bytes, PROTOTYPES.getFirst()));
+    }
+
+    @Test
+    void envelopes() {
+        List<byte[]> good = List.of(StreamFrame.of(StreamFrame.MESSAGE, new byte[]{1, 2, 3}).array(), new byte[0]);
+        Fuzz.refusing(StatusException.class).bytes(good, RequestBody::onlyEnvelope);
+    }
+}

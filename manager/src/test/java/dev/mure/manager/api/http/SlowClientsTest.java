@@ -1,0 +1,144 @@
+package dev.mure.manager.api.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.manager.state.limits.HttpTimeouts;
+import dev.mure.v1.Label;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Service;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** Clients that are slow on purpose, at a door that has little patience. They send a byte now and then, so they are never idle. */
+class SlowClientsTest extends HttpServerFixture {
+
+    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final HttpTimeouts LITTLE = new HttpTimeouts(Duration.ofMillis(600), Duration.ofMillis(600),
+            Duration.ofMillis(600), Duration.ofMillis(600), Duration.ofSeconds(60));
+
+    SlowClientsTest() {
+        super(LITTLE);
+    }
+
+    private SocketChannel connect() throws IOException {
+        return SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve("mure.sock")));
+    }
+
+    private static void send(SocketChannel channel, String text) throws IOException {
+        ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII));
+        while (bytes.hasRemaining()) {
+            channel.write(bytes);
+        }
+    }
+
+    /** Sends a byte now and then until the other end is gone. */
+    private static void assertCutWhileDribbling(SocketChannel channel) {
+        await().atMost(SOON).pollInterval(PAUSE).until(() -> {
+            try {
+                send(channel, "x");
+                return false;
+            } catch (IOException e) {
+                return true;
+            }
+        });
+    }
+
+    @Test
+    void cutsAHeadThatDoesNotEnd() throws IOException {
+        try (SocketChannel channel = connect()) {
+            send(channel, "POST /mure.v1.Control/GetCluster HTTP/1.1\r\nHost: x\r\nX: ");
+            assertCutWhileDribbling(channel);
+        }
+    }
+
+    @Test
+    void cutsAHeadThatDoesNotEndAfterARequestThatDid() throws IOException {
+        try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(directory.resolve("mure.sock")))) {
+            assertThat(client.post("/mure.v1.Control/GetCluster", "application/json",
+                    "{}".getBytes(StandardCharsets.UTF_8)).status()).isEqualTo(200);
+            client.dribble("POST /mure.v1.Control/GetCluster HTTP/1.1\r\nHost: x\r\nX: ");
+            await().atMost(SOON).pollInterval(PAUSE).until(() -> {
+                try {
+                    client.dribble("x");
+                    return false;
+                } catch (IOException e) {
+                    return true;
+                }
+            });
+        }
+    }
+
+    @Test
+    void leavesAConnectionAloneThatWaitsBetweenTwoRequests() throws IOException {
+        try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(directory.resolve("mure.sock")))) {
+            byte[] body = "{}".getBytes(StandardCharsets.UTF_8);
+            assertThat(client.post("/mure.v1.Control/GetCluster", "application/json", body).status()).isEqualTo(200);
+            long until = System.nanoTime() + LITTLE.head().multipliedBy(3).toNanos();
+            await().atMost(SOON).pollInterval(PAUSE).until(() -> System.nanoTime() > until);
+            assertThat(client.post("/mure.v1.Control/GetCluster", "application/json", body).status()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void cutsABodyThatDoesNotEnd() throws IOException {
+        try (SocketChannel channel = connect()) {
+            send(channel, String.join("\r\n", "POST /mure.v1.Control/GetCluster HTTP/1.1", "Host: x",
+                    "Content-Type: application/json", "Content-Length: 1000000", "", ""));
+            assertCutWhileDribbling(channel);
+        }
+    }
+
+    @Test
+    void cutsWhoDoesNotReadTheAnswer() throws IOException {
+        for (int i = 0; i < 8; i++) {
+            Service.Builder large = Service.newBuilder().setId("web" + i).setName("web" + i);
+            for (int label = 0; label < 200; label++) {
+                large.addLabels(Label.newBuilder().setKey("k" + label).setValue("v".repeat(4_000)));
+            }
+            manager.state.apply(Mutation.newBuilder().setPutService(large).build());
+        }
+        try (SocketChannel channel = connect()) {
+            send(channel, String.join("\r\n", "POST /mure.v1.Control/ListServices HTTP/1.1", "Host: x",
+                    "Content-Type: application/proto", "Content-Length: 0", "", ""));
+            ByteBuffer head = ByteBuffer.allocate(32);
+            assertThat(channel.read(head)).isPositive();
+            long until = System.nanoTime() + LITTLE.answer().multipliedBy(3).toNanos();
+            await().atMost(SOON).pollInterval(PAUSE).until(() -> System.nanoTime() > until);
+            long rest = 0;
+            ByteBuffer buffer = ByteBuffer.allocate(1 << 16);
+            for (int read = channel.read(buffer); read >= 0; read = channel.read(buffer.clear())) {
+                rest += read;
+            }
+            assertThat(new String(head.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
+            assertThat(rest).isLessThan(8 * 200 * 4_000);
+        }
+    }
+
+    @Test
+    void cutsWhoDoesNotShakeHands() throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.tcpPort())) {
+            socket.setSoTimeout((int) SOON.toMillis());
+            OutputStream out = socket.getOutputStream();
+            // The beginning of a TLS record of 16 KiB.
+            out.write(new byte[]{22, 3, 1, 0x3f, (byte) 0xff});
+            await().atMost(SOON).pollInterval(PAUSE).until(() -> {
+                try {
+                    out.write(0);
+                    return false;
+                } catch (IOException e) {
+                    return true;
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Tests of the HTTP door with real sockets. */
+@NullMarked
+package dev.mure.manager.api.http;
+
+import org.jspecify.annotations.NullMarked;

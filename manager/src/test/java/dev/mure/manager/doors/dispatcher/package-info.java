@@ -1,5 +1,0 @@
-/** Tests of the dispatcher with fake agents over in-process gRPC. */
-@NullMarked
-package dev.mure.manager.doors.dispatcher;
-
-import org.jspecify.annotations.NullMarked;

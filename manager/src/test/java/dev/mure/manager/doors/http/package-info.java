@@ -1,5 +1,0 @@
-/** Tests of the HTTP door with real sockets. */
-@NullMarked
-package dev.mure.manager.doors.http;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,55 @@
+package dev.mure.manager.lifecycle.recovery;
+
+import static dev.mure.manager.NodeMutations.manager;
+import static dev.mure.manager.NodeMutations.node;
+import static dev.mure.manager.NodeMutations.session;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.Transaction;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PostRecoveryTest {
+
+    @Test
+    void theEpochRisesAndOnlyTheManagerThatIsLeftStaysOne() throws RejectedException {
+        ClusterState before = apply(ClusterState.empty(), List.of(
+                Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setEpoch(4)).build(),
+                node("left"), manager("left"),
+                node("gone"), manager("gone"),
+                node("both"), manager("both"), session("both", "left"),
+                node("agent"), session("agent", "left")));
+
+        ClusterState after = apply(before, PostRecovery.note("left-1", false).decide(before, 1).mutations());
+
+        assertThat(after.cluster().orElseThrow().getEpoch()).isEqualTo(5);
+        assertThat(after.nodes()).extracting(Node::getId).containsExactly("agent", "both", "left");
+        assertThat(after.nodes()).filteredOn(Node::hasManager).extracting(Node::getId).containsExactly("left");
+        assertThat(after.node("both").orElseThrow().getSession())
+                .isEqualTo(before.node("both").orElseThrow().getSession());
+    }
+
+    @Test
+    void agentsOfAManagerThatMovedAreWaitedFor() throws RejectedException {
+        ClusterState before = apply(ClusterState.empty(), List.of(
+                Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setEpoch(4)).build(),
+                node("left"), manager("left"), node("agent"), session("agent", "left")));
+
+        ClusterState after = apply(before, PostRecovery.note("left-1", true).decide(before, 1_000).mutations());
+
+        assertThat(after.cluster().orElseThrow().getAgentsAwaitedUntilClockMillis()).isEqualTo(301_000);
+        assertThat(after.node("agent").orElseThrow().getSession().getManagerId()).as("a manager that is none")
+                .isEmpty();
+        assertThat(PostRecovery.note("left-1", false).decide(before, 1_000).mutations()).hasSize(1);
+    }
+
+    private static ClusterState apply(ClusterState state, List<Mutation> mutations) {
+        return Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(mutations).build()).state();
+    }
+}

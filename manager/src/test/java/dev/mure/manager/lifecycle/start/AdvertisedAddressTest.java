@@ -1,0 +1,58 @@
+package dev.mure.manager.lifecycle.start;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mure.manager.lifecycle.start.NetworkLink.Kind;
+import java.net.InetAddress;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Which address a manager advertises that was not told one. */
+class AdvertisedAddressTest {
+
+    /** A machine is its interfaces, {@code name=kind:address|address}. */
+    @ParameterizedTest
+    @CsvSource({
+        "eth0=HARDWARE:10.0.0.1, 10.0.0.1",
+        "eth0=HARDWARE:10.0.0.1|fd00::1, 10.0.0.1",
+        "eth0=HARDWARE:fd00::1, fd00::1",
+        "eth0=HARDWARE:10.0.0.1 docker0=INNER_BRIDGE:172.17.0.1 wg0=VIRTUAL:10.9.0.1, 10.0.0.1",
+        "docker0=INNER_BRIDGE:172.17.0.1 eth0=VIRTUAL:172.18.0.2, 172.18.0.2",
+        "docker0=INNER_BRIDGE:172.17.0.1, 127.0.0.1",
+        "'', 127.0.0.1"
+    })
+    void isTheOneThatOthersReach(String machine, String advertised) throws Exception {
+        assertThat(AdvertisedAddress.among(links(machine))).isEqualTo(advertised);
+    }
+
+    @Test
+    void severalAreListedInOneLine() {
+        assertThatThrownBy(() -> AdvertisedAddress.among(links("eth1=HARDWARE:192.168.1.1 eth0=HARDWARE:10.0.0.1")))
+                .isInstanceOf(UsageException.class)
+                .hasMessage(
+                        "this machine has several addresses, 10.0.0.1 (eth0), 192.168.1.1 (eth1): add --advertise with"
+                                + " the one at which the other machines reach it");
+    }
+
+    @Test
+    void whoJoinsIsFoundWhereItTalksToTheOthers() {
+        assertThat(AdvertisedAddress.towards(List.of("127.0.0.1:7370"))).contains("127.0.0.1");
+        assertThat(AdvertisedAddress.towards(List.of("no address", "127.0.0.1:7370"))).contains("127.0.0.1");
+    }
+
+    private static List<NetworkLink> links(String machine) {
+        return Arrays.stream(machine.split(" ")).filter(link -> !link.isEmpty()).map(AdvertisedAddressTest::link)
+                .toList();
+    }
+
+    private static NetworkLink link(String text) {
+        String[] nameAndRest = text.split("=", 2);
+        String[] kindAndAddresses = nameAndRest[1].split(":", 2);
+        return new NetworkLink(nameAndRest[0], Kind.valueOf(kindAndAddresses[0]),
+                Arrays.stream(kindAndAddresses[1].split("\\|")).map(InetAddress::ofLiteral).toList());
+    }
+}

@@ -1,0 +1,44 @@
+package dev.mure.manager.lifecycle.start;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.node.DataDirectory;
+import dev.mure.node.NodeAddress;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a manager remembers of how it was told to be found. */
+class LastStartTest {
+
+    private static final LastStart TOLD = new LastStart(Optional.of("my=node \\u0041"), Optional.of("fd00::1"),
+            Optional.of("fd00::1"), Optional.of(1234), Optional.empty());
+
+    @TempDir
+    private Path dir;
+
+    @Test
+    void isReadAsItWasWrittenUntilTheNodeLeaves() throws IOException {
+        DataDirectory directory = DataDirectory.open(dir);
+        assertThat(LastStart.in(dir)).isEqualTo(LastStart.in(dir.resolve("missing")));
+
+        TOLD.write(directory);
+        assertThat(LastStart.in(dir)).isEqualTo(TOLD);
+
+        LastStart.forget(directory);
+        assertThat(LastStart.in(dir).advertise()).isEmpty();
+    }
+
+    @Test
+    void whereTheOthersKnowItCountsMore() {
+        assertThat(TOLD.at(Optional.empty())).isEqualTo(TOLD);
+        assertThat(TOLD.at(NodeAddress.parse("[fd00::1]:7371")).listen()).contains("fd00::1");
+
+        LastStart moved = TOLD.at(NodeAddress.parse("10.0.0.9:7000"));
+        assertThat(moved.advertise()).contains("10.0.0.9");
+        assertThat(moved.raftPort()).contains(7000);
+        assertThat(moved.listen()).as("where it is no more").isEmpty();
+    }
+}

@@ -1,0 +1,44 @@
+package dev.mure.manager.lifecycle.unlock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mure.manager.replication.encryption.UnlockKey;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class UnlockKeyOptionTest {
+
+    private final UnlockKey key = UnlockKey.fresh(new Random(1));
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void readsFilesAsEditorsAndShellsSaveThem() throws IOException {
+        for (byte[] saved : new byte[][]{(key.text() + "\n").getBytes(StandardCharsets.UTF_8),
+            ("\uFEFF" + key.text() + "\r\n").getBytes(StandardCharsets.UTF_8),
+            ("\uFEFF" + key.text() + "\r\n").getBytes(StandardCharsets.UTF_16LE)}) {
+            assertThat(in(saved)).contains(key);
+        }
+    }
+
+    @Test
+    void saysWhyAFileIsNoTextWithoutRepeatingIt() {
+        assertThatThrownBy(() -> in(key.text().getBytes(StandardCharsets.UTF_16LE)))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageStartingWith("--unlock-key-file " + directory.resolve("key") + ": line 1 has a zero byte")
+                .hasMessageNotContaining(key.text());
+    }
+
+    private Optional<UnlockKey> in(byte[] saved) throws IOException {
+        return UnlockKeyOption.find(Optional.of(Files.write(directory.resolve("key"), saved)), Map.of());
+    }
+}

@@ -1,0 +1,119 @@
+package dev.mure.manager.replication.raft.workarounds;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.THROWABLE;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InvalidClassException;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import javax.management.BadAttributeValueExpException;
+import org.apache.ratis.protocol.exceptions.AlreadyClosedException;
+import org.apache.ratis.protocol.exceptions.GroupMismatchException;
+import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
+import org.apache.ratis.protocol.exceptions.StaleReadException;
+import org.apache.ratis.protocol.exceptions.StateMachineException;
+import org.apache.ratis.util.IOUtils;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class DeserializationFilterTest {
+
+    static Stream<Throwable> sentByMembers() {
+        IOException withAll = new IOException("disk", new IllegalStateException("why", new TimeoutException("late")));
+        withAll.addSuppressed(new InterruptedException("meanwhile"));
+        return Stream.of(withAll, new NullPointerException(), new CompletionException(withAll),
+                new ServerNotReadyException("not yet"), new GroupMismatchException("another"),
+                new AlreadyClosedException("closed"), new StaleReadException("old"),
+                new ReconfigurationInProgressException("busy"),
+                new StateMachineException("refused", withAll, false));
+    }
+
+    @ParameterizedTest
+    @MethodSource("sentByMembers")
+    void letsTheExceptionsOfMembersThrough(Throwable exception) throws Exception {
+        assertThat(read(IOUtils.object2Bytes(exception))).isInstanceOf(exception.getClass()).asInstanceOf(THROWABLE)
+                .hasMessage(exception.getMessage());
+    }
+
+    static Stream<Object> others() {
+        ArrayList<Object> deep = new ArrayList<>();
+        for (int i = 0; i < DeserializationFilter.MAX_DEPTH + 1; i++) {
+            deep = new ArrayList<>(List.of(deep));
+        }
+        // The door of many a published attack.
+        BadAttributeValueExpException carrier = new BadAttributeValueExpException("x");
+        IOException inside = new IOException("x");
+        inside.addSuppressed(carrier);
+        return Stream.of(new HashMap<>(), new PriorityQueue<>(), new BitSet(), carrier, inside, deep,
+                new long[(int) DeserializationFilter.MAX_ARRAY + 1], new Object[]{new HashMap<>()},
+                new ArrayList<>(List.of(new HashMap<>())), Thread.State.NEW);
+    }
+
+    @ParameterizedTest
+    @MethodSource("others")
+    void rejectsEverythingElse(Object object) throws Exception {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+            out.writeObject(object);
+        }
+        assertThatThrownBy(() -> read(bytes.toByteArray())).isInstanceOf(InvalidClassException.class)
+                .hasMessageContaining("REJECTED");
+    }
+
+    /** In a process of its own: what is set once for a process can't be taken back. */
+    @Test
+    @Timeout(60)
+    void appliesToTheWholeProcess() throws Exception {
+        Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
+                System.getProperty("java.class.path"), Victim.class.getName()).redirectErrorStream(true).start();
+        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(said).contains("rejected").doesNotContain("made");
+    }
+
+    /** Reads an object as Ratis does. */
+    static final class Victim {
+        private Victim() {}
+
+        public static void main(String[] args) {
+            DeserializationFilter.everywhere();
+            Throwable fine = IOUtils.bytes2Object(
+                    IOUtils.object2Bytes(new ServerNotReadyException("x")),
+                    Throwable.class);
+            if (fine == null) {
+                System.out.println("nothing was made of an exception");
+            }
+            try {
+                Object made = IOUtils.bytes2Object(IOUtils.object2Bytes(new HashMap<>()), Object.class);
+                System.out.println("made " + made);
+            } catch (IllegalStateException e) {
+                System.out.println("rejected");
+            }
+        }
+    }
+
+    private static Object read(byte[] bytes) throws IOException, ClassNotFoundException {
+        try (ObjectInputStream in = new ObjectInputStream(new ByteArrayInputStream(bytes))) {
+            in.setObjectInputFilter(DeserializationFilter.filter());
+            return in.readObject();
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package dev.mure.manager.replication.raft.workarounds;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.mure.manager.Loggers;
+import dev.mure.manager.replication.raft.CommitOutcome;
+import dev.mure.manager.replication.raft.LeaderTerm;
+import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.TestCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.TimeDuration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Followers hear of a commit when it happens. */
+@Timeout(120)
+class PeerLogAppenderTest {
+
+    private static final Duration FAR_LESS_THAN_A_HEARTBEAT = Duration.ofSeconds(8);
+
+    private static final int ROUNDS = 500;
+    private static final int STOPS = 10;
+    private static final int UNDER_WAY = 100;
+
+    @TempDir
+    Path dir;
+
+    @Test
+    void followersApplyACommitLongBeforeTheNextHeartbeat() throws Exception {
+        try (TestCluster cluster = withRareHeartbeats()) {
+            applied(cluster, cluster.commitSurely("node", "told soon"));
+        }
+    }
+
+    @Test
+    void aFollowerAppliesWhatWasCommittedBeforeItWasSent() throws Exception {
+        try (TestCluster cluster = withRareHeartbeats()) {
+            cluster.commitSurely("node", "seen by all");
+            String slow = cluster.followers().getFirst().peerId();
+            cluster.network().hold(slow);
+            cluster.commitSurely("node", "on its way");
+            CommitOutcome.Applied unsent = cluster.commitSurely("node", "not sent yet");
+            cluster.network().release(slow);
+            applied(cluster, unsent);
+        }
+    }
+
+    /** The next write may come before the outcome of the first or right after it. */
+    @Test
+    @Tag("long")
+    void writesThatFollowOneAnotherHideNoCommit() throws Exception {
+        try (TestCluster cluster = withRareHeartbeats()) {
+            cluster.commitSurely("node", "first");
+            LeaderTerm term = cluster.leader().openTerm().orElseThrow();
+            for (int round = 0; round < ROUNDS; round++) {
+                CompletableFuture<CommitOutcome> one = term.submit(TestCluster.put(term, "node", round + ".1"));
+                if (round % 2 == 0) {
+                    TestCluster.outcome(one);
+                }
+                CompletableFuture<CommitOutcome> next = term.submit(TestCluster.put(term, "node", round + ".2"));
+                applied(cluster, (CommitOutcome.Applied) TestCluster.outcome(next));
+            }
+        }
+    }
+
+    /** Heartbeats have a connection of their own, which has yet to be made when a term begins. */
+    @Test
+    void aTermBeginsWithAnEntryNotWithAHeartbeat() throws Exception {
+        try (TestCluster cluster = withRareHeartbeats()) {
+            assertThat(cluster.leader().handOver(TestCluster.TIMEOUT)).isTrue();
+            applied(cluster, cluster.commitSurely("node", "by the next leader"));
+            String leader = cluster.leader().peerId();
+            for (RaftMember follower : cluster.followers()) {
+                assertThat(cluster.network().firstWord(leader, follower.peerId()).getEntriesList()).isNotEmpty();
+            }
+        }
+    }
+
+    /** Answers of the followers still come in while its log is closed already. */
+    @Test
+    @Tag("long")
+    void aLeaderThatStopsWhileItWritesComplainsOfNothing() throws Exception {
+        ListAppender<ILoggingEvent> complaints = new ListAppender<>();
+        complaints.list = new CopyOnWriteArrayList<>();
+        complaints.start();
+        Logger sender = Loggers.named(GrpcLogAppender.class.getName());
+        sender.setLevel(Level.ERROR);
+        sender.addAppender(complaints);
+        List<String> peers;
+        try (TestCluster cluster = TestCluster.of(dir, 3)) {
+            peers = cluster.members().stream().map(RaftMember::peerId).toList();
+            for (int round = 0; round < STOPS; round++) {
+                RaftMember leader = cluster.leader();
+                LeaderTerm term = leader.openTerm().orElseThrow();
+                for (int write = 0; write < UNDER_WAY; write++) {
+                    CompletableFuture<CommitOutcome> _ =
+                            term.submit(TestCluster.put(term, "node", "write " + write));
+                }
+                cluster.stop(leader);
+                cluster.restart(leader);
+            }
+        } finally {
+            sender.detachAppender(complaints);
+            sender.setLevel(null);
+        }
+        // Clusters of other tests share the logger.
+        assertThat(complaints.list).extracting(ILoggingEvent::getFormattedMessage)
+                .noneMatch(complaint -> peers.stream().anyMatch(complaint::contains));
+    }
+
+    private TestCluster withRareHeartbeats() throws Exception {
+        return new TestCluster(dir,
+                settings -> settings.withCommitTimeout(Duration.ofSeconds(60))
+                        .withElectionTimeout(Duration.ofSeconds(40), Duration.ofSeconds(60)),
+                properties -> {
+                    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties,
+                            TimeDuration.valueOf(150, TimeUnit.MILLISECONDS));
+                    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties,
+                            TimeDuration.valueOf(300, TimeUnit.MILLISECONDS));
+                    GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 1);
+                }).grow(3);
+    }
+
+    private static void applied(TestCluster cluster, CommitOutcome.Applied commit) throws Exception {
+        for (RaftMember follower : cluster.followers()) {
+            assertThat(follower.feed().awaitIndex(commit.stateIndex(), FAR_LESS_THAN_A_HEARTBEAT).index())
+                    .isGreaterThanOrEqualTo(commit.stateIndex());
+        }
+    }
+}

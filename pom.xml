@@ -74,7 +74,7 @@
       --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading
       -Xmx2g</test.jvm.flags>
 
-    <!-- Classes side by side: most wait for elections and deadlines, each with members, engines and folders of its own. The tests
+    <!-- Classes side by side: most wait for elections and deadlines, each with members, engines and directories of its own. The tests
          of a class follow one another. Those that take longest have an @Order and begin first: begun last, they would run alone. -->
     <test.classes.at.once>4</test.classes.at.once>
     <test.concurrency>
@@ -482,7 +482,7 @@
           <version>3.2.0</version>
         </plugin>
         <plugin>
-          <!-- In the modules that other people's programs use: a pom without this parent, for the archive's Maven folder. -->
+          <!-- In the modules that other people's programs use: a pom without this parent, for the archive's Maven directory. -->
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
           <!-- The last that runs on Maven 3.8. -->

@@ -253,7 +253,7 @@
                   <file>${root}/usr/share/fish/vendor_completions.d/mure.fish</file>
                 </entry>
                 <entry>
-                  <!-- Debian has a folder of its own for what packages bring. -->
+                  <!-- Debian has a directory of its own for what packages bring. -->
                   <name>/usr/share/zsh/site-functions/_mure</name>
                   <ruleset>modes</ruleset>
                   <file>${root}/usr/share/zsh/vendor-completions/_mure</file>

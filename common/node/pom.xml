@@ -11,7 +11,7 @@
   </parent>
   <artifactId>mure-node</artifactId>
   <name>Mure :: node</name>
-  <description>The data folder that makes a manager and an agent one node: identity, durable files, locks. Text files of people,
+  <description>The data directory that makes a manager and an agent one node: identity, durable files, locks. Text files of people,
     their logins, and templates.</description>
 
   <dependencies>

@@ -10,7 +10,7 @@
     </filterchain>
   </loadresource>
 
-  <!-- Puts a module that uses the flatten plugin into the Maven folder. Maven keeps for ever what it has fetched under one name. So
+  <!-- Puts a module that uses the flatten plugin into the Maven directory. Maven keeps for ever what it has fetched under one name. So
        the files of a snapshot are numbered by their content: who unpacks a newer archive gets the newer library. -->
   <macrodef name="library">
     <attribute name="name" />

@@ -170,7 +170,7 @@ a_port_answers_on_one_node_only() {
     on 1 'mure service rm hello'
 }
 
-# The data folder gets a small disk of its own.
+# The data directory gets a small disk of its own.
 disk_full() {
     on 3 "$stop_all"'
         cp -a /var/lib/mure /root/data

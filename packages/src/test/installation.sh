@@ -27,9 +27,9 @@ clear_machines() {
 # image NAME TAG ENTRYPOINT: on all machines.
 image() {
     for node in 1 2 3; do
-        local folder=$work/root$node/var/lib/mure-agent/images/$1/$2
-        mkdir -p "$folder"
-        echo "{\"Entrypoint\": $3}" >"$folder/image.json"
+        local directory=$work/root$node/var/lib/mure-agent/images/$1/$2
+        mkdir -p "$directory"
+        echo "{\"Entrypoint\": $3}" >"$directory/image.json"
     done
 }
 
@@ -139,7 +139,7 @@ mure service rm loud'
         [ -S /run/mure/docker.sock ]"
     await 1 "$docker service ls" ' web '
 
-    step 'root runs commands and a manager by hand on the folder of the service'
+    step 'root runs commands and a manager by hand on the directory of the service'
     on 3 'systemctl stop mure-manager
         mure manager recover --data-dir /var/lib/mure || true # the others may lead
         mure manager --data-dir /var/lib/mure >/dev/null 2>&1 &

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The machines n1 to n3, at 10.77.0.1 to 3: containers of systemd-nspawn in a network of their own. They get their orders through a folder, so
+# The machines n1 to n3, at 10.77.0.1 to 3: containers of systemd-nspawn in a network of their own. They get their orders through a directory, so
 # also while they are cut off.
 
 base=$PWD/target/debian

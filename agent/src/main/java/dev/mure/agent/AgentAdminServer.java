@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The agent's Unix socket in its data folder, for its operators: the command line finds it where no manager runs. It speaks as a
+ * The agent's Unix socket in its data directory, for its operators: the command line finds it where no manager runs. It speaks as a
  * manager's door does, of which it knows one method, and says of the others where they belong.
  */
 final class AgentAdminServer implements AutoCloseable {
@@ -96,7 +96,7 @@ final class AgentAdminServer implements AutoCloseable {
             return;
         }
         try {
-            // The folder is locked by this agent, so whoever made the file is dead.
+            // The directory is locked by this agent, so whoever made the file is dead.
             Files.deleteIfExists(socket);
             server.start();
             Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw----"));

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How an agent becomes one of the cluster's: by the certificate in its data folder, or the key of one whose time is over, else with a token, else
- * by the manager that is being started on the same folder.
+ * How an agent becomes one of the cluster's: by the certificate in its data directory, or the key of one whose time is over, else with a token, else
+ * by the manager that is being started on the same directory.
  */
 record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, List<String> join, Optional<JoinToken> token) {
 
@@ -65,7 +65,7 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
         return new JoinRequest(directory, nodeId, nodeName, Optional.of(NodeRole.WORKER), shown, join).join(EVER);
     }
 
-    /** That of a manager which is being started on the same folder. */
+    /** That of a manager which is being started on the same directory. */
     private Credentials ofManager(CredentialFile file)
             throws EnrolmentRefusedException, IOException, InterruptedException {
         log.info("No certificate and no token: waiting for a manager that is started on {}", directory.path());
@@ -82,7 +82,7 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
     }
 
     /**
-     * Makes the folder one that belongs to no cluster: this node has left, and joins as another one. A manager of the same node has
+     * Makes the directory one that belongs to no cluster: this node has left, and joins as another one. A manager of the same node has
      * its time to end first.
      */
     void forget() throws IOException, InterruptedException {

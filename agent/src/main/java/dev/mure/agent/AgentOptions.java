@@ -47,7 +47,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "A node that joins needs a token: get one on a manager with 'mure swarm join-token worker'. An agent on a manager's"
-                    + " data folder needs none."})
+                    + " data directory needs none."})
 final class AgentOptions {
 
     enum RuntimeName {
@@ -62,13 +62,13 @@ final class AgentOptions {
     private static final String TCP = "tcp://";
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-            description = "Where the node keeps what it knows. A manager and an agent with the same folder are one node."
+            description = "Where the node keeps what it knows. A manager and an agent with the same directory are one node."
                     + " Default: $MURE_DATA_DIR, else /var/lib/mure for root, else ~/.local/share/mure")
     private @Nullable Path dataDir;
 
     @Option(names = "--state-dir", paramLabel = "DIR",
-            description = "Where the agent keeps what is its own, for a data folder that belongs to another user. What an agent has left"
-                    + " in the data folder is taken along. Default: agent in the data folder")
+            description = "Where the agent keeps what is its own, for a data directory that belongs to another user. What an agent has left"
+                    + " in the data directory is taken along. Default: agent in the data directory")
     private @Nullable Path stateDir;
 
     @Option(names = "--name", paramLabel = "NAME", description = "Name of the node. Default: the host name.")
@@ -102,8 +102,8 @@ final class AgentOptions {
             RuntimeName.docker;
 
     @Option(names = "--images", paramLabel = "DIR",
-            description = "process: the folder of the images, NAME/TAG/image.json. Default: images in the data"
-                    + " folder, or in --state-dir if there is one.")
+            description = "process: the directory of the images, NAME/TAG/image.json. Default: images in the data"
+                    + " directory, or in --state-dir if there is one.")
     private @Nullable Path images;
 
     @Option(names = "--docker-host", paramLabel = "unix://PATH",

@@ -40,7 +40,7 @@ final class AgentProcess {
         this.keepConnections = keepConnections;
     }
 
-    /** @param lock of the data folder, which the next agent gets before the last connections have ended */
+    /** @param lock of the data directory, which the next agent gets before the last connections have ended */
     void run(FileLock lock) throws WrongClusterException, EnrolmentRefusedException, IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(this::endBySignal, "agent-signal"));
         shell.follow(this::endAgent);

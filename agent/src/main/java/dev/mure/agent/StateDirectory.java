@@ -7,17 +7,17 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * Where an agent keeps what is its own. An agent that runs as root beside a manager that does not must not keep it in their common folder:
- * whom a folder belongs to can exchange what root runs from it.
+ * Where an agent keeps what is its own. An agent that runs as root beside a manager that does not must not keep it in their common directory:
+ * whom a directory belongs to can exchange what root runs from it.
  */
 final class StateDirectory {
 
-    /** Its name in the data folder. */
+    /** Its name in the data directory. */
     static final String USUAL = "agent";
 
     private StateDirectory() {}
 
-    /** Makes it if it is not there, out of the one in the data folder if there is one. */
+    /** Makes it if it is not there, out of the one in the data directory if there is one. */
     static Path open(Path dataDir, Path state) throws IOException {
         Path before = dataDir.resolve(USUAL).toAbsolutePath().normalize();
         Path wanted = state.toAbsolutePath().normalize();

@@ -23,7 +23,7 @@ public final class TmpfsDisk implements AutoCloseable {
         return System.getProperty("user.name", "").equals("root");
     }
 
-    /** What is in that folder from now on lies on it. */
+    /** What is in that directory from now on lies on it. */
     public static TmpfsDisk mount(Path directory) throws IOException {
         Files.createDirectories(directory);
         run("mount", "-t", "tmpfs", "-o", "mode=700,size=" + BYTES, "tmpfs", directory.toString());

@@ -72,7 +72,7 @@ final class CommandTree {
                 .description(
                         "Manager to talk to: unix://PATH or tcp://HOST:PORT. Several, repeated or with commas between, are tried in"
                                 + " their order. Default: $MURE_HOST, else the current context, else the socket in the data"
-                                + " folder.")
+                                + " directory.")
                 .build());
         spec.addOption(OptionSpec.builder("-c", "--context").type(String.class).arity("1").paramLabel("NAME")
                 .description(

@@ -110,7 +110,7 @@ class CommandLineFuzzTest {
         }
     }
 
-    /** As it lies in the user's folder, or came from somebody else. */
+    /** As it lies in the user's directory, or came from somebody else. */
     @Test
     void contextFiles() throws IOException {
         Path certificate = Files.writeString(directory.resolve("pem"), """

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All managers are gone for good, with their folders: a backup brings the cluster back, and what ran goes on running. */
+/** All managers are gone for good, with their directories: a backup brings the cluster back, and what ran goes on running. */
 @Tag("long")
 class BackupIT {
 

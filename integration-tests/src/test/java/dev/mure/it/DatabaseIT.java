@@ -98,7 +98,7 @@ class DatabaseIT {
                 .isEqualTo("db@" + running().getTask().getNodeId());
         assertThat(engine.api().file(running.getFirst().id(), "/etc/hostname")).isEqualTo("db-1\n");
 
-        Path directory = Files.createDirectory(engine.socket().resolveSibling("folder"));
+        Path directory = Files.createDirectory(engine.socket().resolveSibling("directory"));
         mure.run("service", "create", "--name", "bound", "--constraint", "node.hostname==" + home, "--mount",
                 "type=bind,source=" + directory + ",target=/data", "redis:3.0.6", "/usr/bin/redis-server", "--port", "0",
                 "--unixsocket", "/data/" + SOCKET).succeeded();
@@ -130,7 +130,7 @@ class DatabaseIT {
         cluster.agent(home).start();
     }
 
-    /** While the agent of its node is gone nothing starts elsewhere, and the containers run on: with a volume, and with a folder. */
+    /** While the agent of its node is gone nothing starts elsewhere, and the containers run on: with a volume, and with a directory. */
     private void waitsForItsNode(String home) {
         List<ContainerStatus> before = containers();
         cluster.agent(home).kill();
@@ -193,7 +193,7 @@ class DatabaseIT {
         return engine.socket().resolveSibling("data/volumes/dbdata-1/_data");
     }
 
-    /** The engine's containers have no network, but their volumes are folders of this machine. */
+    /** The engine's containers have no network, but their volumes are directories of this machine. */
     private static String ask(DockerEngine engine, String command) {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(volume(engine).resolve(SOCKET)))) {
             channel.write(ByteBuffer.wrap((command + "\r\n").getBytes(StandardCharsets.UTF_8)));

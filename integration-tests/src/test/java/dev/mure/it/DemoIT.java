@@ -29,7 +29,7 @@ class DemoIT {
     private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final Pattern DIRECTORY = Pattern.compile("(/[^\0]*/mure-lab-demo-[^/\0]+)/");
 
-    /** All that the demo starts inherits it, except the tasks, which mention the demo's folder. */
+    /** All that the demo starts inherits it, except the tasks, which mention the demo's directory. */
     private final String mark = "demo-" + UUID.randomUUID();
     private final TestFolder home = TestFolder.create();
     private final MureCli mure = MureCli.withoutCluster(home).with("MURE_IT_MARK", mark);

@@ -134,7 +134,7 @@ class EncryptedStorageIT {
         }
     }
 
-    /** All regular files below a folder with their bytes as characters. */
+    /** All regular files below a directory with their bytes as characters. */
     private static Map<Path, String> files(Path directory) {
         try (Stream<Path> all = Files.walk(directory)) {
             Map<Path, String> files = new HashMap<>();

@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** An empty folder outside the checkout, of somebody who has the archive and copies from the manual: its blocks of code have titles. */
+/** An empty directory outside the checkout, of somebody who has the archive and copies from the manual: its blocks of code have titles. */
 final class ExternalProject implements AutoCloseable {
 
     /** Compilers run, and libraries may have to be fetched. */

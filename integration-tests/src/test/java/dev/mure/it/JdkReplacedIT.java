@@ -51,7 +51,7 @@ class JdkReplacedIT {
                 .doesNotContain("Cannot run program");
     }
 
-    /** Mostly links. A JVM takes the folder for its home in which its own library really lies. */
+    /** Mostly links. A JVM takes the directory for its home in which its own library really lies. */
     private Path copyOfJdk() throws IOException {
         Path original = Path.of(System.getProperty("java.home"));
         Path copy = directory.folder("jdk");

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The first test of docs/fault-testing.md as it stands there, in a project that has nothing of Mure but the archive's Maven folder. */
+/** The first test of docs/fault-testing.md as it stands there, in a project that has nothing of Mure but the archive's Maven directory. */
 @Tag("long")
 class JunitTestkitIT {
 

@@ -77,7 +77,7 @@ class SecretsIT {
                 mure.run("secret", "inspect", "db").succeeded() + mure.run("service", "inspect", "web").succeeded()
                         + mure.run("service", "ps", "web").succeeded();
         assertThat(shown).contains("\"SecretName\": \"db\"").doesNotContain(PLANTED);
-        // Data folders and logs of managers and agents; the engine's data and its log of every call.
+        // Data directories and logs of managers and agents; the engine's data and its log of every call.
         assertThat(holders(cluster.managers().getFirst().dataDir().resolve("..").normalize(),
                 ENGINE.get().socket().resolve("..").normalize(),
                 directory)).isEmpty();

@@ -79,7 +79,7 @@ class TrustIT {
         agent.start();
         awaitReady("removed");
         remove(agent);
-        assertThat(refusal("agent", agent)).contains("was removed from this cluster").contains("empty data folder");
+        assertThat(refusal("agent", agent)).contains("was removed from this cluster").contains("empty data directory");
     }
 
     private static MureProcess stranger(String program, String name, String... flags) {

@@ -38,7 +38,7 @@ public sealed interface AgentRuntime {
      * @param agent
      *            its name
      * @param images
-     *            folder with the images for processes
+     *            directory with the images for processes
      */
     List<String> flags(String agent, Path images);
 }

@@ -20,7 +20,7 @@ final class BundledPrograms {
 
     private BundledPrograms() {}
 
-    /** Into a folder that goes with this JVM; empty without that artifact. */
+    /** Into a directory that goes with this JVM; empty without that artifact. */
     static Optional<Distribution> unpack() {
         InputStream resource = BundledPrograms.class.getClassLoader().getResourceAsStream(RESOURCE);
         if (resource == null) {

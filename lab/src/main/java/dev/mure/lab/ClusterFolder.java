@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The temporary folder of a cluster. It goes with all processes, tasks and disks that belong to it, when it is closed or when this JVM
+ * The temporary directory of a cluster. It goes with all processes, tasks and disks that belong to it, when it is closed or when this JVM
  * ends, also by SIGKILL: a shell beside the JVM waits for that. Safe for use by several threads.
  */
 public final class ClusterFolder implements AutoCloseable {
@@ -45,7 +45,7 @@ public final class ClusterFolder implements AutoCloseable {
         try {
             return new ClusterFolder(Files.createTempDirectory(PARENT, prefix));
         } catch (IOException e) {
-            throw new LabFailure("cannot make a cluster's folder in " + PARENT + ": " + e.getMessage(), e);
+            throw new LabFailure("cannot make a cluster's directory in " + PARENT + ": " + e.getMessage(), e);
         }
     }
 
@@ -62,13 +62,13 @@ public final class ClusterFolder implements AutoCloseable {
         return path;
     }
 
-    /** A folder in it, made if need be. */
+    /** A directory in it, made if need be. */
     public synchronized Path folder(String name) {
         requireOpen();
         return new TestFolder(path).folder(name);
     }
 
-    /** Starts a process that ends with the folder, as does all that inherits its variables. */
+    /** Starts a process that ends with the directory, as does all that inherits its variables. */
     synchronized Process start(ProcessBuilder builder) throws IOException {
         requireOpen();
         builder.environment().put("MURE_LAB_FOLDER", path + "/");
@@ -87,7 +87,7 @@ public final class ClusterFolder implements AutoCloseable {
 
     /** Instead of closing it: all processes end, and the files stay for a reader. */
     public void leaveFiles() {
-        end("folder");
+        end("directory");
     }
 
     @Override

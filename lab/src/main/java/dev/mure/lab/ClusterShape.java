@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * @param managers
  *            their names; the first makes the cluster
  * @param agents
- *            their names; one with the name of a manager shares its folder, and both are one node
+ *            their names; one with the name of a manager shares its directory, and both are one node
  * @param managerFlags
  *            what every manager is started with, besides what says who and where it is
  * @param equipment

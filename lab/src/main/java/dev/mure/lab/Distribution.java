@@ -26,7 +26,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
     private static @Nullable Distribution ofThisBuild;
 
     /**
-     * The one in the folder that the system property {@code mure.dist} names, else the one that came with the testkit, else the one that the
+     * The one in the directory that the system property {@code mure.dist} names, else the one that came with the testkit, else the one that the
      * module cli has laid out in Mure's source tree.
      */
     public static synchronized Distribution ofThisBuild() {
@@ -47,7 +47,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
         return in(Path.of(directory).toAbsolutePath().normalize(), Map.of());
     }
 
-    /** The one in a folder, its AOT caches made unless it is somebody else's. */
+    /** The one in a directory, its AOT caches made unless it is somebody else's. */
     public static Distribution in(Path directory, Map<String, String> environment) {
         Path launcher = directory.resolve("bin/mure");
         if (!Files.isExecutable(launcher)) {

@@ -37,7 +37,7 @@ public final class Lab {
         return start(managers, agents, Distribution.ofThisBuild(), ClusterFolder.create("mure-test-"));
     }
 
-    /** The same of a given build and in a given folder, which is closed if the cluster does not start. */
+    /** The same of a given build and in a given directory, which is closed if the cluster does not start. */
     public static LocalCluster start(int managers, int agents, Distribution distribution, ClusterFolder directory) {
         Network network = new RelayNetwork(directory.folder("hosts"));
         try {

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * Managers {@code m1}, {@code m2} … and agents {@code a1}, {@code a2} … as processes of this machine, in one temporary
- * folder. All of them and their tasks end when it is closed, or with this JVM. One thread at a time may change it.
+ * directory. All of them and their tasks end when it is closed, or with this JVM. One thread at a time may change it.
  */
 public final class LocalCluster implements AutoCloseable {
 
@@ -86,7 +86,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** The same in a given folder. If the cluster does not start, folder and network are the caller's to close. */
+    /** The same in a given directory. If the cluster does not start, directory and network are the caller's to close. */
     public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
             Distribution distribution, ClusterFolder directory) {
         LocalCluster cluster = new LocalCluster(shape, runtime, network, distribution, directory);
@@ -171,14 +171,14 @@ public final class LocalCluster implements AutoCloseable {
                 .map(node -> node.getSession().getId()).findFirst().orElseThrow();
     }
 
-    /** A manager or an agent with a folder of its own that is no part of the cluster, whatever becomes of it; not started. */
+    /** A manager or an agent with a directory of its own that is no part of the cluster, whatever becomes of it; not started. */
     public MureProcess stranger(String program, String name, List<String> flags) {
         return program.equals("manager")
                 ? machines.manager(name, FreePorts.next(), FreePorts.next(), flags, Map.of(), name).process()
                 : machines.agent(name, flags, Map.of());
     }
 
-    /** A manager on the folder of an agent that waits until their node is made a manager; started, and no part of the cluster yet. */
+    /** A manager on the directory of an agent that waits until their node is made a manager; started, and no part of the cluster yet. */
     public ManagerNode standBy(String agent) {
         ManagerNode standby = newManager(agent, "--standby", "--join", awaitLeader().address());
         standby.process().start();
@@ -289,7 +289,7 @@ public final class LocalCluster implements AutoCloseable {
         return addAgent(agent.name());
     }
 
-    /** A machine lost its system disk with the agent's folder; its engine still has all. It joins anew. */
+    /** A machine lost its system disk with the agent's directory; its engine still has all. It joins anew. */
     public void installAnew(MureProcess agent) {
         agent.kill();
         TestFolder.empty(directory.folder(agent.name()));
@@ -318,7 +318,7 @@ public final class LocalCluster implements AutoCloseable {
         return List.copyOf(managers.values());
     }
 
-    /** What the command line takes as {@code --host} to reach the agent with that data folder. */
+    /** What the command line takes as {@code --host} to reach the agent with that data directory. */
     public String agentHost(String name) {
         return "unix://" + directory.folder(name).resolve("agent.sock");
     }
@@ -377,7 +377,7 @@ public final class LocalCluster implements AutoCloseable {
         return MureCli.of(build, directory.folder("home"), hosts());
     }
 
-    /** Has a data folder for each node, by its name, and {@code logs}. */
+    /** Has a data directory for each node, by its name, and {@code logs}. */
     public Path folder() {
         return directory.path();
     }
@@ -476,7 +476,7 @@ public final class LocalCluster implements AutoCloseable {
     @Override
     public void close() {
         try (network; directory) {
-            // The folder would kill them too, but not wait until their ports are free.
+            // The directory would kill them too, but not wait until their ports are free.
             agents.values().forEach(MureProcess::kill);
             managers.values().forEach(ManagerNode::kill);
         }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What each node of a cluster has of its own (folder, host, build, disk, clock), and the command lines that follow from it. */
+/** What each node of a cluster has of its own (directory, host, build, disk, clock), and the command lines that follow from it. */
 final class Machines {
 
     private final ClusterShape shape;

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Images for the process runtime, in a folder. Every cluster has these; those named {@code redis} only stand in for the tutorial's.
+ * Images for the process runtime, in a directory. Every cluster has these; those named {@code redis} only stand in for the tutorial's.
  * <ul>
  * <li>{@code web:1} to {@code web:4}: answer HTTP on port {@code PORT}; the fourth first says what its secret {@code password} is;
  * <li>{@code web:broken}: ends with code 1 at once;

@@ -29,7 +29,7 @@ public final class SmallDisk {
         }
     }
 
-    /** What is in that folder from now on lies on it. It goes with the {@link ClusterFolder} in which that is. */
+    /** What is in that directory from now on lies on it. It goes with the {@link ClusterFolder} in which that is. */
     static SmallDisk mount(Path directory) {
         SystemCommand.run(List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + BYTES, "tmpfs", directory.toString()));
         return new SmallDisk(directory);

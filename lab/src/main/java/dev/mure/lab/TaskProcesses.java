@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What really runs: the processes of tasks under a folder, read from the system and not from Mure. They are known by the
+ * What really runs: the processes of tasks under a directory, read from the system and not from Mure. They are known by the
  * variable that the process runtime gives them.
  */
 final class TaskProcesses {
@@ -32,7 +32,7 @@ final class TaskProcesses {
         return tasks;
     }
 
-    /** The folder keeps clusters apart that run on this machine at the same time. */
+    /** The directory keeps clusters apart that run on this machine at the same time. */
     private static List<SystemProcess> find(Path directory) {
         return SystemProcess.all().stream()
                 .filter(process -> process.environment().contains(directory + "/"))

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A temporary folder. Its path is short, since those of sockets may have about a hundred characters. */
+/** A temporary directory. Its path is short, since those of sockets may have about a hundred characters. */
 public record TestFolder(Path path) implements AutoCloseable {
 
     /** Makes a new one. */
@@ -20,7 +20,7 @@ public record TestFolder(Path path) implements AutoCloseable {
         }
     }
 
-    /** A folder in it, made if need be. */
+    /** A directory in it, made if need be. */
     public Path folder(String name) {
         try {
             return Files.createDirectories(path.resolve(name));
@@ -34,7 +34,7 @@ public record TestFolder(Path path) implements AutoCloseable {
         delete(path);
     }
 
-    /** Removes all that is in a folder, and leaves the folder. */
+    /** Removes all that is in a directory, and leaves the directory. */
     public static void empty(Path directory) {
         try (Stream<Path> entries = Files.list(directory)) {
             entries.forEach(TestFolder::delete);
@@ -43,7 +43,7 @@ public record TestFolder(Path path) implements AutoCloseable {
         }
     }
 
-    /** Removes a folder with all that is in it. What disappears meanwhile is no error. */
+    /** Removes a directory with all that is in it. What disappears meanwhile is no error. */
     public static void delete(Path directory) {
         if (!Files.exists(directory)) {
             return;

@@ -1,12 +1,12 @@
-# Removes what is left of the cluster in the folder $1 when standard input ends, which it does however the cluster's owner ends.
-# The line `folder` before that leaves the files.
+# Removes what is left of the cluster in the directory $1 when standard input ends, which it does however the cluster's owner ends.
+# The line `directory` before that leaves the files.
 
-folder=$1
+directory=$1
 read -r keep
 
-# By variables that only managers, agents and tasks have: a user's shell or editor may well mention the folder.
+# By variables that only managers, agents and tasks have: a user's shell or editor may well mention the directory.
 processes() {
-    grep -lsF -e "MURE_LAB_FOLDER=$folder/" -e "MURE_TASK_DIR=$folder/" /proc/[0-9]*/environ | cut -d / -f 3
+    grep -lsF -e "MURE_LAB_FOLDER=$directory/" -e "MURE_TASK_DIR=$directory/" /proc/[0-9]*/environ | cut -d / -f 3
 }
 
 # Until two looks in a row find none: a process shows no variables while it becomes another program.
@@ -24,7 +24,7 @@ kill_all() {
 
 kill_all
 # Secrets of tasks, which agents keep in memory.
-for node in "$folder"/*/node; do
+for node in "$directory"/*/node; do
     [ -f "$node" ] && IFS='=' read -r _ id <"$node" || continue
     case $id in
         '' | *[!a-z0-9]*) ;;
@@ -32,6 +32,6 @@ for node in "$folder"/*/node; do
     esac
 done
 cut -d ' ' -f 2 /proc/mounts | while read -r disk; do
-    case $disk in "$folder"/*) umount -l "$disk" ;; esac
+    case $disk in "$directory"/*) umount -l "$disk" ;; esac
 done
-[ "$keep" = folder ] || rm -rf "$folder"
+[ "$keep" = directory ] || rm -rf "$directory"

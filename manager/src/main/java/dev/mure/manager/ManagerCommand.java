@@ -28,8 +28,8 @@ import picocli.CommandLine.Option;
 @Command(name = "mure manager", mixinStandardHelpOptions = true, sortOptions = false, usageHelpAutoWidth = true,
         description = "Runs a manager: it keeps the cluster's state together with the other managers.", footer = {
             "",
-            "The data folder says who this manager is and how it was found when it last ran: a plain 'mure manager' starts it"
-                    + " again. On a folder that already belongs to a cluster --init and --join are ignored.",
+            "The data directory says who this manager is and how it was found when it last ran: a plain 'mure manager' starts it"
+                    + " again. On a directory that already belongs to a cluster --init and --join are ignored.",
             "Whoever joins needs a token: get one on a manager with 'mure swarm join-token manager'. Between nodes everything"
                     + " is TLS 1.3 with certificates of the cluster's own authority."})
 final class ManagerCommand implements Callable<Integer> {
@@ -38,7 +38,7 @@ final class ManagerCommand implements Callable<Integer> {
     static final int RAFT_PORT = 7371;
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-            description = "Data folder of this node; an agent on the same folder is the same node (default: $MURE_DATA_DIR, else"
+            description = "Data directory of this node; an agent on the same directory is the same node (default: $MURE_DATA_DIR, else"
                     + " /var/lib/mure for root, else ~/.local/share/mure).")
     private Optional<Path> dataDir = Optional.empty();
 
@@ -76,7 +76,7 @@ final class ManagerCommand implements Callable<Integer> {
     private List<String> certificateNames = List.of();
 
     @Option(names = "--socket", paramLabel = "PATH",
-            description = "Path of the Unix socket (default: mure.sock in the data folder, which only its owner may enter).")
+            description = "Path of the Unix socket (default: mure.sock in the data directory, which only its owner may enter).")
     private Optional<Path> socket = Optional.empty();
 
     @Option(names = "--socket-group", paramLabel = "GROUP",
@@ -92,7 +92,7 @@ final class ManagerCommand implements Callable<Integer> {
             List.of();
 
     @Option(names = "--standby",
-            description = "On the folder of a worker: waits until the node is made a manager ('mure node promote'), and then joins.")
+            description = "On the directory of a worker: waits until the node is made a manager ('mure node promote'), and then joins.")
     private boolean standby;
 
     @Option(names = "--token", paramLabel = "TOKEN",

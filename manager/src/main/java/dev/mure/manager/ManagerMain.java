@@ -85,7 +85,7 @@ public final class ManagerMain {
             case RaftStartException start -> say(Statuses.line(start), start.exitCode());
             case AccessDeniedException denied ->
                     say("no access to " + denied.getFile() + ": start this as the user whose"
-                            + " data folder it is, or name another one with --data-dir", 1);
+                            + " data directory it is, or name another one with --data-dir", 1);
             case FileSystemException file when file.getReason() == null ->
                     say(file.getFile() + ": " + file.getClass().getSimpleName(), 1);
             case IOException unreadable -> say(Statuses.line(unreadable), 1);

@@ -66,7 +66,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One manager from start to end: claims its folder, joins or makes its cluster, opens the doors, and waits for its end. */
+/** One manager from start to end: claims its directory, joins or makes its cluster, opens the doors, and waits for its end. */
 final class ManagerProcess {
 
     private static final Logger log = LoggerFactory.getLogger(ManagerProcess.class);
@@ -90,7 +90,7 @@ final class ManagerProcess {
     /**
      * A manager that is to run.
      *
-     * @param told what its folder shall remember of how it was told to be found
+     * @param told what its directory shall remember of how it was told to be found
      */
     ManagerProcess(ManagerOptions options, LastStart told) {
         this.options = options;
@@ -421,7 +421,7 @@ final class ManagerProcess {
         standBy(directory, member.identity(), others);
     }
 
-    /** The folder is a worker's from now on; what the manager held is kept beside. */
+    /** The directory is a worker's from now on; what the manager held is kept beside. */
     private void standBy(DataDirectory directory, RaftIdentity identity, List<String> managers) throws IOException {
         new StandbyFile(directory).write(new StandbyFile.Note(managers, true));
         log.info("This node was made a worker; what its manager held is kept in {}", retire(directory, identity));

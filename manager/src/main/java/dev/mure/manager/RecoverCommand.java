@@ -32,20 +32,20 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code mure manager recover}: what a manager's folder holds, and a new cluster out of it. */
+/** {@code mure manager recover}: what a manager's directory holds, and a new cluster out of it. */
 @Command(name = "recover", mixinStandardHelpOptions = true, sortOptions = false, usageHelpAutoWidth = true,
         description = {"Shows how much of the cluster's log this manager has, and makes a cluster of one out of it.",
             "",
             "For a cluster that has lost more than half of its managers for good. The manager must not run."},
         footer = {"",
             "Compare on all managers that are left, and take the one with the highest term, then the highest index: what it does not"
-                    + " have is lost. Services, tasks and agents stay. The other managers must not be started again with their old folders."})
+                    + " have is lost. Services, tasks and agents stay. The other managers must not be started again with their old directories."})
 final class RecoverCommand implements Callable<Integer> {
 
     private final PrintStream out;
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-            description = "Data folder of the manager (default: as for 'mure manager').")
+            description = "Data directory of the manager (default: as for 'mure manager').")
     private Optional<Path> dataDir = Optional.empty();
 
     @Option(names = "--advertise", paramLabel = "HOST",
@@ -76,7 +76,7 @@ final class RecoverCommand implements Callable<Integer> {
         }
         Path path = dataDir.orElseGet(DataDirectory::defaultPath);
         if (!Files.isDirectory(path)) {
-            throw new StartupException(path + " is not there: name the manager's folder with --data-dir");
+            throw new StartupException(path + " is not there: name the manager's directory with --data-dir");
         }
         DataDirectory directory = DataDirectory.open(path);
         Optional<FileLock> claimed = directory.lock("manager");

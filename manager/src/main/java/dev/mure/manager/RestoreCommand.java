@@ -34,14 +34,14 @@ import picocli.CommandLine.Parameters;
 /** {@code mure manager restore}: what a backup holds, and the first manager of a cluster out of it. */
 @Command(name = "restore", mixinStandardHelpOptions = true, sortOptions = false, usageHelpAutoWidth = true,
         description = {
-            "Makes the first manager of a cluster out of a backup ('mure swarm backup'), in a fresh data folder.",
+            "Makes the first manager of a cluster out of a backup ('mure swarm backup'), in a fresh data directory.",
             "",
             "For a cluster that has lost all of its managers for good."},
         footer = {"",
             "The cluster keeps its id, its certificate authority, its join tokens, services and tasks. Start the manager with the same"
                     + " --data-dir, then join others. Agents attach by themselves where it has the address"
                     + " of a former manager; restart the others with --join HOST:PORT. The former managers must not be started again"
-                    + " with their old folders."})
+                    + " with their old directories."})
 final class RestoreCommand implements Callable<Integer> {
 
     private static final String DEFAULT_WAIT_SECONDS = "300";
@@ -58,7 +58,7 @@ final class RestoreCommand implements Callable<Integer> {
     private boolean check;
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-            description = "Data folder of the manager; must be empty, or not there yet (default: as for 'mure manager').")
+            description = "Data directory of the manager; must be empty, or not there yet (default: as for 'mure manager').")
     private Optional<Path> dataDir = Optional.empty();
 
     @Option(names = "--advertise", paramLabel = "HOST",

@@ -143,7 +143,7 @@ class RestoreCommandTest {
         Run run = restore();
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).isEqualTo(
-                "mure manager: " + data + " is not empty: name a fresh folder with --data-dir\n");
+                "mure manager: " + data + " is not empty: name a fresh directory with --data-dir\n");
         assertThat(data.toFile().list()).containsExactly("kept");
         Files.delete(kept);
         assertThat(restore().exitCode()).isZero();

@@ -41,7 +41,7 @@ final class RunningManager {
         this.socket = socket;
     }
 
-    /** On an empty folder, with a good certificate. */
+    /** On an empty directory, with a good certificate. */
     static RunningManager start(Path dir) throws Exception {
         SecureRandom random = new SecureRandom();
         DataDirectory directory = DataDirectory.open(dir);

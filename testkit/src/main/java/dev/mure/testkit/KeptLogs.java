@@ -14,7 +14,7 @@ public final class KeptLogs extends Exception {
         super(message, null, false, false);
     }
 
-    /** Keeps them below the system property {@code mure.logs}, else in {@code mure-logs} of the build's folder. */
+    /** Keeps them below the system property {@code mure.logs}, else in {@code mure-logs} of the build's directory. */
     public static void attach(LocalCluster cluster, ExtensionContext context, Throwable failure) {
         if (failure instanceof TestAbortedException) {
             return;

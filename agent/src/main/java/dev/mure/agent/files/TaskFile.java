@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param target
  *            empty if it is a variable only
  * @param base
- *            the folder that targets without one are in
+ *            the directory that targets without one are in
  * @param env
  *            the variable that holds it; empty if none
  */

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A folder per task in memory with its secrets and configs. It is written before each start, for the machine may have been started anew, and
+ * A directory per task in memory with its secrets and configs. It is written before each start, for the machine may have been started anew, and
  * never changed while it is there. Thread-safe.
  */
 public final class TaskFileMounts implements AutoCloseable {
@@ -66,7 +66,7 @@ public final class TaskFileMounts implements AutoCloseable {
         return Tmpfs.isPossible() ? Optional.of(new TaskFileMounts(root, true)) : Optional.empty();
     }
 
-    /** In a folder that lies in memory already; it is made when it is needed. */
+    /** In a directory that lies in memory already; it is made when it is needed. */
     public static TaskFileMounts in(Path root) {
         return new TaskFileMounts(root, false);
     }
@@ -76,7 +76,7 @@ public final class TaskFileMounts implements AutoCloseable {
         return root;
     }
 
-    /** The folder of a task, whether it is there or not. */
+    /** The directory of a task, whether it is there or not. */
     public Path of(String taskId) {
         if (!TASK_ID.matcher(taskId).matches()) {
             throw new IllegalArgumentException("taskId: " + taskId);
@@ -85,10 +85,10 @@ public final class TaskFileMounts implements AutoCloseable {
     }
 
     /**
-     * Writes a task's folder, whole or not at all. One that is there stays as it is.
+     * Writes a task's directory, whole or not at all. One that is there stays as it is.
      *
      * @param files
-     *            by their paths in the folder
+     *            by their paths in the directory
      */
     public void write(String taskId, Map<String, Entry> files) throws IOException {
         Path directory = of(taskId);
@@ -141,7 +141,7 @@ public final class TaskFileMounts implements AutoCloseable {
         try {
             Files.createDirectory(root, PRIVATE);
         } catch (FileAlreadyExistsException e) {
-            // Anybody may make folders there.
+            // Anybody may make directories there.
             if (!isOurs()) {
                 throw new IOException(root + " belongs to somebody else: remove it", e);
             }
@@ -155,13 +155,13 @@ public final class TaskFileMounts implements AutoCloseable {
                 && PosixFilePermissions.toString(Files.getPosixFilePermissions(root)).equals("rwx------");
     }
 
-    /** Removes a task's folder; one that is gone counts as removed. */
+    /** Removes a task's directory; one that is gone counts as removed. */
     public void delete(String taskId) throws IOException {
         delete(of(taskId));
         written.remove(taskId);
     }
 
-    /** Removes the folders of tasks that have no container any more, as after a crash. */
+    /** Removes the directories of tasks that have no container any more, as after a crash. */
     public void sweep(Collection<String> heldTaskIds) throws IOException {
         if (!Files.isDirectory(root)) {
             return;

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The disks that folders are on: the fullest counts.
+ * The disks that directories are on: the fullest counts.
  *
  * @param directories none as long as they are not known, and where they are on another machine
  */

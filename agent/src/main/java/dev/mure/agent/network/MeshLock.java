@@ -23,7 +23,7 @@ final class MeshLock implements AutoCloseable {
         this.file = file;
     }
 
-    /** Containers may share a folder and yet have interfaces of their own. */
+    /** Containers may share a directory and yet have interfaces of their own. */
     static MeshLock of(String device) {
         String name = device;
         try {

@@ -35,7 +35,7 @@ public final class NodeNetworks implements AutoCloseable {
      * What differs between nodes.
      *
      * @param keyFile
-     *            for the private key, in a folder of the agent's own
+     *            for the private key, in a directory of the agent's own
      * @param port
      *            to which others send, over UDP; asked when there is a network
      * @param device

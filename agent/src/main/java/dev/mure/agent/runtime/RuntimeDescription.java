@@ -15,7 +15,7 @@ import java.util.List;
  * @param support
  *            what it makes of a task's spec
  * @param data
- *            folders with the images that it pulls and what containers write; none if they are not on this machine, or it pulls no images
+ *            directories with the images that it pulls and what containers write; none if they are not on this machine, or it pulls no images
  * @param portsAtStart
  *            whether a task can be reached only at ports that were published when it started
  * @param resources

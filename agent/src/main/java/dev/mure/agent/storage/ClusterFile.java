@@ -39,7 +39,7 @@ public final class ClusterFile implements AutoCloseable {
         Thread.ofVirtual().name("cluster-file").start(this::writeChanges);
     }
 
-    /** Reads the file, if there is one. Makes its folder. */
+    /** Reads the file, if there is one. Makes its directory. */
     public static ClusterFile open(Path directory) throws IOException {
         Files.createDirectories(directory);
         Path file = directory.resolve("cluster");

@@ -1,4 +1,4 @@
-/** What an agent keeps in the node's data folder over its own death. Knows nothing of the rest. */
+/** What an agent keeps in the node's data directory over its own death. Knows nothing of the rest. */
 @NullMarked
 package dev.mure.agent.storage;
 

@@ -87,7 +87,7 @@ public final class FakeManager implements AutoCloseable {
                         .sslContext(GrpcTls.server(tls)));
     }
 
-    /** Gives the node of a data folder a certificate of this manager's cluster. */
+    /** Gives the node of a data directory a certificate of this manager's cluster. */
     public void letIn(Path dataDir) throws IOException {
         letIn(dataDir, Instant.now());
     }

@@ -23,7 +23,7 @@ final class ConnectionAdvice {
             return "a manager runs here as the user " + user.get() + ": run this command as that user, or have"
                     + " the manager started with --socket PATH --socket-group GROUP and name its socket with --host";
         }
-        Path directory = Objects.requireNonNull(socket.toAbsolutePath().getParent(), "a socket is in a folder");
+        Path directory = Objects.requireNonNull(socket.toAbsolutePath().getParent(), "a socket is in a directory");
         return here.of(directory)
                 .or(here::ofService)
                 .orElseGet(() -> here.isNode() || Files.exists(directory.resolve("certificates"))

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Which managers a command talks to, in Docker's order: {@code --host}, {@code --context}, {@code MURE_HOST}, {@code MURE_CONTEXT}, the
- * chosen context, the socket in the user's own data folder, that of the machine's service.
+ * chosen context, the socket in the user's own data directory, that of the machine's service.
  */
 public final class Endpoints {
     /** Where the installed service has its socket, for the members of a group. */
@@ -61,7 +61,7 @@ public final class Endpoints {
             addAll(endpoints, environment.variable("MURE_HOST"), "MURE_HOST", fromFile);
         }
         if (endpoints.isEmpty()) {
-            // Who names a folder means no other node than that.
+            // Who names a directory means no other node than that.
             Path service = environment.variable("MURE_DATA_DIR") == null ? SERVICE : dataDirectory(environment);
             endpoints.add(new Endpoint.UnixSocket(localSocket(dataDirectory(environment), service)));
         }
@@ -69,7 +69,7 @@ public final class Endpoints {
     }
 
     /**
-     * The manager's in the user's own data folder, else that of the machine's service; on a node that has only an agent that one's, which
+     * The manager's in the user's own data directory, else that of the machine's service; on a node that has only an agent that one's, which
      * says where to go.
      */
     static Path localSocket(Path dataDirectory, Path serviceDirectory) {
@@ -145,7 +145,7 @@ public final class Endpoints {
         }
     }
 
-    /** The data folder of a manager that the same user starts without saying where: the manager uses the same rule. */
+    /** The data directory of a manager that the same user starts without saying where: the manager uses the same rule. */
     private static Path dataDirectory(CliEnvironment environment) {
         String chosen = environment.variable("MURE_DATA_DIR");
         if (chosen != null) {

@@ -26,7 +26,7 @@ final class LocalManager {
     /**
      * The same.
      *
-     * @param processes a folder per process, which has its command line
+     * @param processes a directory per process, which has its command line
      */
     static Optional<String> otherUser(Path processes, String self) throws IOException {
         Optional<String> other = Optional.empty();

@@ -14,11 +14,11 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The contexts of a user: a file per context in {@code contexts} of the configuration folder, and {@code current-context} with the name
+ * The contexts of a user: a file per context in {@code contexts} of the configuration directory, and {@code current-context} with the name
  * of the one that is used when nothing else is said. Only the user may read them.
  */
 public final class ContextStore {
-    /** The one that is always there: {@code MURE_HOST}, else the socket in this machine's data folder. */
+    /** The one that is always there: {@code MURE_HOST}, else the socket in this machine's data directory. */
     public static final String DEFAULT = "default";
 
     private static final String SUFFIX = ".json";
@@ -29,7 +29,7 @@ public final class ContextStore {
         this.directory = directory;
     }
 
-    /** Those of the user: in {@code MURE_CONFIG}, else in {@code mure} of the XDG configuration folder. Nothing is read yet. */
+    /** Those of the user: in {@code MURE_CONFIG}, else in {@code mure} of the XDG configuration directory. Nothing is read yet. */
     public static ContextStore of(CliEnvironment environment) {
         String chosen = environment.variable("MURE_CONFIG");
         if (chosen != null) {

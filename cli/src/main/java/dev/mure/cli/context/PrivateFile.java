@@ -18,12 +18,12 @@ import java.util.Set;
 public final class PrivateFile {
     private PrivateFile() {}
 
-    /** Writes or replaces a file, whole or not at all. Its folders are made, for the owner only. */
+    /** Writes or replaces a file, whole or not at all. Its directories are made, for the owner only. */
     public static void write(Path file, String text) throws IOException {
         Path absolute = file.toAbsolutePath();
         Path directory = absolute.getParent();
         if (directory == null) {
-            throw new IOException("it is a folder");
+            throw new IOException("it is a directory");
         }
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory,

@@ -1,4 +1,4 @@
-/** Named ways to clusters, in the user's configuration folder: addresses, and the certificate that is shown there. */
+/** Named ways to clusters, in the user's configuration directory: addresses, and the certificate that is shown there. */
 @NullMarked
 package dev.mure.cli.context;
 

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * The distribution that a command line is part of.
  *
- * @param root the folder with {@code bin}, {@code lib} and {@code docs}
+ * @param root the directory with {@code bin}, {@code lib} and {@code docs}
  */
 public record Installation(Path root) {
 

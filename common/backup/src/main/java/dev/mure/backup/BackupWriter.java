@@ -65,7 +65,7 @@ public final class BackupWriter implements Closeable {
     static BackupWriter begin(Path file, BackupHeader header, Optional<Passphrase> passphrase, BackupSeal seal)
             throws IOException {
         Path absolute = file.toAbsolutePath();
-        Path directory = Objects.requireNonNull(absolute.getParent(), "a file has a folder");
+        Path directory = Objects.requireNonNull(absolute.getParent(), "a file has a directory");
         BackupHeader.Builder full = header.toBuilder().clearSeal();
         passphrase.ifPresent(_ -> full.setSeal(seal));
         BackupFormat.Preamble preamble = BackupFormat.preamble(full.build());
@@ -106,7 +106,7 @@ public final class BackupWriter implements Closeable {
         channel.close();
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         published = true;
-        try (FileChannel directory = FileChannel.open(Objects.requireNonNull(file.getParent(), "a file has a folder"),
+        try (FileChannel directory = FileChannel.open(Objects.requireNonNull(file.getParent(), "a file has a directory"),
                 StandardOpenOption.READ)) {
             directory.force(true);
         }

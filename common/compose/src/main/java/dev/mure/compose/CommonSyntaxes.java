@@ -18,7 +18,7 @@ final class CommonSyntaxes {
     static final ValueSyntax TRUTH = scalar(value -> value.asBare(Scalars.truth(value)));
     static final ValueSyntax SIZE = scalar(value -> value.as(Scalars.size(Scalars.size(value))));
     static final ValueSyntax TEXTS = list(TEXT);
-    /** Made absolute, since the files of a stack may be in several folders. */
+    /** Made absolute, since the files of a stack may be in several directories. */
     static final ValueSyntax PATH = (value,
             source) -> value.as(source.isOpen(value) || value.text().isEmpty() || value.text().startsWith("/")
                     ? value.text()

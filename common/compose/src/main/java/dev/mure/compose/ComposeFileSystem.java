@@ -13,7 +13,7 @@ import java.nio.file.Path;
 record ComposeFileSystem(Path workingDirectory, ExpansionBudget budget) {
     private static final int MAX_CONTENT_BYTES = 1 << 20;
 
-    /** For messages: short if it is below the working folder. */
+    /** For messages: short if it is below the working directory. */
     String name(Path file) {
         return (file.startsWith(workingDirectory) && !file.equals(workingDirectory) ? workingDirectory.relativize(file) : file)
                 .toString();

@@ -62,7 +62,7 @@ public final class ComposeProject {
                         new ComposeFileSystem(directory, new ExpansionBudget()), new WarningCollector());
         List<YamlValue> documents = input.files().stream().flatMap(file -> documents(file, input, shell).stream()).toList();
         String first = input.files().getFirst();
-        // What a shell makes of <(command) has no folder to speak of.
+        // What a shell makes of <(command) has no directory to speak of.
         boolean piped = first.equals(STANDARD_INPUT) || !Files.isRegularFile(shell.path(YamlValue.of(first)));
         source = ComposeLoader.withVariables(piped ? shell : shell.beside(shell.path(YamlValue.of(first))),
                 input.envFiles().stream().map(file -> YamlValue.of(shell.path(YamlValue.of(file)).toString())).toList());
@@ -96,7 +96,7 @@ public final class ComposeProject {
         return Optional.of(document.get("name").text()).filter(name -> !name.isEmpty());
     }
 
-    /** All files as one, in long form, which means the same in any folder. The content of secrets is not in it. */
+    /** All files as one, in long form, which means the same in any directory. The content of secrets is not in it. */
     public String config() {
         ErrorCollector found = errors.copy();
         if (source.interpolates()) {

@@ -22,7 +22,7 @@ final class MountKeys {
                     .fields("propagation")
                     .field("create_host_path", "create_mountpoint")
                     .key("recursive", CommonSyntaxes.word("enabled", "disabled", "writable", "readonly"))
-                    .idle("label the folder on the nodes", "selinux"))
+                    .idle("label the directory on the nodes", "selinux"))
             .field("volume", "volume_options", new KeyTable(VolumeOptions.getDescriptor())
                     .field("nocopy", "no_copy")
                     .fields("subpath")

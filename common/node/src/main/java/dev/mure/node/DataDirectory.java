@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * The data folder that makes a node: whoever comes first, manager or agent, writes the node's id; processes that name the same folder
+ * The data directory that makes a node: whoever comes first, manager or agent, writes the node's id; processes that name the same directory
  * are the same node.
  *
  * <p>Layout: {@code node} (one line, {@code id=…}), {@code manager.lock} and {@code agent.lock} (held while such a process runs), the
@@ -32,7 +32,7 @@ public final class DataDirectory {
         this.path = path;
     }
 
-    /** Opens the folder, making it (for its owner only) if it is not there. */
+    /** Opens the directory, making it (for its owner only) if it is not there. */
     public static DataDirectory open(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
             makePrivate(path);
@@ -42,7 +42,7 @@ public final class DataDirectory {
 
     /**
      * Where a node lives when nobody says otherwise: {@code MURE_DATA_DIR}, else {@code /var/lib/mure} for root, else
-     * {@code mure} in the user's data folder of the XDG base directory specification.
+     * {@code mure} in the user's data directory of the XDG base directory specification.
      */
     public static Path defaultPath(Map<String, String> environment, String user, Path home) {
         Optional<Path> named =
@@ -70,7 +70,7 @@ public final class DataDirectory {
         return path;
     }
 
-    /** A folder in it for its owner only, made if it is not there. */
+    /** A directory in it for its owner only, made if it is not there. */
     public Path privateDirectory(String name) throws IOException {
         Path directory = path.resolve(name);
         if (!Files.isDirectory(directory)) {
@@ -86,14 +86,14 @@ public final class DataDirectory {
     }
 
     /**
-     * Leaves to the folder's owner what was written here by root, who may run a manager's commands on the folder of a service. The agent's part
+     * Leaves to the directory's owner what was written here by root, who may run a manager's commands on the directory of a service. The agent's part
      * stays root's, since root runs what is in there.
      */
     public void leaveToOwner() throws IOException {
         DirectoryOwner.takeAll(path, path.resolve("agent"));
     }
 
-    /** A file or folder in it. */
+    /** A file or directory in it. */
     public Path resolve(String name) {
         return path.resolve(name);
     }
@@ -101,7 +101,7 @@ public final class DataDirectory {
     /**
      * The node's id, made up at the first call ever.
      *
-     * @throws IOException if the folder can't be written, or the file holds no id
+     * @throws IOException if the directory can't be written, or the file holds no id
      */
     public String nodeId(RandomGenerator source) throws IOException {
         Path file = path.resolve("node");
@@ -112,7 +112,7 @@ public final class DataDirectory {
         String id = content.startsWith(ID_PREFIX) ? content.substring(ID_PREFIX.length()) : "";
         if (!RandomId.isId(id)) {
             throw new IOException(file + " holds no node id (expected id= and " + RandomId.LENGTH
-                    + " characters): restore it, or use another data folder");
+                    + " characters): restore it, or use another data directory");
         }
         return id;
     }
@@ -123,7 +123,7 @@ public final class DataDirectory {
     }
 
     /**
-     * Claims a part in the folder until the process ends or the lock is closed.
+     * Claims a part in the directory until the process ends or the lock is closed.
      *
      * @param part {@code manager}, say
      * @return empty if another process holds it

@@ -12,7 +12,7 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 
 /**
- * Lets several users work on one folder: what root writes, as an agent or by hand, belongs to whom the folder belongs, or a manager that runs as
+ * Lets several users work on one directory: what root writes, as an agent or by hand, belongs to whom the directory belongs, or a manager that runs as
  * that user could not read it.
  */
 final class DirectoryOwner {
@@ -21,7 +21,7 @@ final class DirectoryOwner {
 
     private DirectoryOwner() {}
 
-    /** Gives a file or folder that root just made to the owner of the folder that it is in. */
+    /** Gives a file or directory that root just made to the owner of the directory that it is in. */
     static void take(Path made) throws IOException {
         PosixFileAttributes own =
                 Files.readAttributes(made, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
@@ -35,9 +35,9 @@ final class DirectoryOwner {
     }
 
     /**
-     * Gives all that root left in a folder to the owner of that folder, also what libraries wrote.
+     * Gives all that root left in a directory to the owner of that directory, also what libraries wrote.
      *
-     * @param except a folder in it that stays as it is
+     * @param except a directory in it that stays as it is
      */
     static void takeAll(Path directory, Path except) throws IOException {
         // Others can't give away what is root's, such as the socket of an agent beside them.

@@ -62,7 +62,7 @@ public final class DurableFile {
         }
     }
 
-    /** Makes the names in a folder survive a power loss. */
+    /** Makes the names in a directory survive a power loss. */
     public static void syncDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
@@ -82,8 +82,8 @@ public final class DurableFile {
         return temporary;
     }
 
-    /** The folder that a file is in. */
+    /** The directory that a file is in. */
     public static Path directoryOf(Path file) {
-        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a folder");
+        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a directory");
     }
 }

@@ -12,7 +12,7 @@ public final class NativeLibraryDirectory {
 
     private NativeLibraryDirectory() {}
 
-    /** Takes the other folder if it has to be. To be called before there is any connection. */
+    /** Takes the other directory if it has to be. To be called before there is any connection. */
     public static void choose(Path other) {
         if (System.getProperty(OF_NETTY) == null && !canExecute(Path.of(System.getProperty("java.io.tmpdir")))
                 && canExecute(other)) {

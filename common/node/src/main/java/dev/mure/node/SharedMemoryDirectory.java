@@ -11,7 +11,7 @@ public final class SharedMemoryDirectory {
 
     private SharedMemoryDirectory() {}
 
-    /** A folder of that node alone, whether it is there or not; empty if this user can't write to memory. */
+    /** A directory of that node alone, whether it is there or not; empty if this user can't write to memory. */
     public static Optional<Path> directory(String nodeId) {
         return Stream.of("/run", "/dev/shm").map(Path::of).filter(SharedMemoryDirectory::isOpen).findFirst()
                 .map(memory -> memory.resolve("mure-" + nodeId));

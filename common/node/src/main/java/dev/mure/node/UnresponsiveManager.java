@@ -20,7 +20,7 @@ public record UnresponsiveManager(Path root) {
     private static final String UNIT = "mure-manager.service";
     private static final String START_SERVICE = "its manager does not run: systemctl start mure-manager";
 
-    /** Why the manager of a data folder does not answer; empty if the folder is no manager's, or closed to this user. */
+    /** Why the manager of a data directory does not answer; empty if the directory is no manager's, or closed to this user. */
     public Optional<String> of(Path dataDir) {
         Path directory = dataDir.toAbsolutePath().normalize();
         if (!Files.exists(directory.resolve(DataDirectory.MANAGER_IDENTITY))) {
@@ -37,7 +37,7 @@ public record UnresponsiveManager(Path root) {
                                 : " --data-dir " + ShellQuoting.quoted(directory.toString())));
     }
 
-    /** The same of the machine's service, for those who may not look into its folder; empty if there is none, or it runs. */
+    /** The same of the machine's service, for those who may not look into its directory; empty if there is none, or it runs. */
     public Optional<String> ofService() {
         return isNode() && !Files.exists(root.resolve("run/mure/mure.sock"))
                 ? Optional.of(START_SERVICE)

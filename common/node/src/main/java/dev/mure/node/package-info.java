@@ -1,5 +1,5 @@
 /**
- * A node is a data folder on a machine. This package is what a manager and an agent share because they may share that folder: the
+ * A node is a data directory on a machine. This package is what a manager and an agent share because they may share that directory: the
  * node's id, files that survive a power loss, locks. All programs read with it what people typed or saved. It knows nobody.
  */
 @NullMarked

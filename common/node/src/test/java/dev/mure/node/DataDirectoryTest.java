@@ -64,7 +64,7 @@ class DataDirectoryTest {
         assertThatThrownBy(() -> DataDirectory.open(temp).nodeId(new SecureRandom()))
                 .hasMessage(temp.resolve("node")
                         + " holds no node id (expected id= and 25 characters): restore it, or use another"
-                        + " data folder");
+                        + " data directory");
     }
 
     @Test
@@ -129,7 +129,7 @@ class DataDirectoryTest {
         Files.createDirectories(directory.resolve("agent/tasks"));
 
         directory.leaveToOwner();
-        assertThat(Files.getOwner(directory.resolve("raft"))).as("of root's own folder").isEqualTo(root);
+        assertThat(Files.getOwner(directory.resolve("raft"))).as("of root's own directory").isEqualTo(root);
 
         Files.setOwner(directory.path(), other);
         directory.leaveToOwner();

@@ -32,7 +32,7 @@ class UnresponsiveManagerTest {
         assertThat(here.of(root.resolve("srv"))).isEmpty();
     }
 
-    /** Members of its group use the service, and can't look into its folder. */
+    /** Members of its group use the service, and can't look into its directory. */
     @Test
     void whoMayNotLookIntoTheDirectoryIsToldToStartTheService() throws IOException {
         UnresponsiveManager here = new UnresponsiveManager(root);

@@ -92,7 +92,7 @@ final class FileTargets {
                 && check.require(taken.add(path), "target " + quoted(path) + " is given twice: use another target")) {
             taken.stream().filter(other -> path.startsWith(other + '/') || other.startsWith(path + '/')).findFirst()
                     .ifPresent(other -> check.fail("of the targets " + quoted(other) + " and " + quoted(path)
-                            + " one would have to be a folder and a file: use another target"));
+                            + " one would have to be a directory and a file: use another target"));
         }
         check.require(NUMBER.matcher(file.getUid()).matches(), "uid " + quoted(file.getUid()) + " is not a number");
         check.require(NUMBER.matcher(file.getGid()).matches(), "gid " + quoted(file.getGid()) + " is not a number");

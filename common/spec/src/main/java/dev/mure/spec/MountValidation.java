@@ -84,7 +84,7 @@ final class MountValidation {
         boolean named = !source.isEmpty();
         check.require(!named || VOLUME.matcher(source).matches(), "the volume name " + quoted(source)
                 + " is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-'"
-                + (source.startsWith("/") ? check.term(", or type=bind for a folder of the node", "") : ""));
+                + (source.startsWith("/") ? check.term(", or type=bind for a directory of the node", "") : ""));
         ProblemCollector about = about(mount, check);
         String subpath = check.term("volume-subpath", "volume.subpath");
         about.require(named || !mount.getReadOnly(),

@@ -35,7 +35,7 @@ class MountValidationTest {
         "mounts { target: '//.' } | mount: the target \"//.\" must be",
         "mounts { target: '/a/../b' } | mount: the target \"/a/../b\" must be",
         "mounts { target: '/a' } mounts { target: '//a/./' } | mount: two have the target \"//a/./\": leave one of them out",
-        "mounts { source: '/srv' target: '/a' } | mount: the volume name \"/srv\" is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-', or type=bind for a folder of the node",
+        "mounts { source: '/srv' target: '/a' } | mount: the volume name \"/srv\" is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-', or type=bind for a directory of the node",
         "mounts { source: 'x' target: '/a' } | mount: the volume name \"x\" is not possible",
         "mounts { target: '/a' read_only: true } | mount \"/a\": a volume without a source is always empty",
         "mounts { target: '/a' volume_options { subpath: 'x' } } | mount \"/a\": volume-subpath needs a source",

@@ -46,7 +46,7 @@ public final class AuthorityFile {
             return Optional.of(CertificateAuthority.parse(Pem.blocks(Pem.CERTIFICATE, text, 1).getFirst(),
                     Pem.blocks(Pem.PRIVATE_KEY, text, 1).getFirst()));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException(file + " is damaged (" + e.getMessage() + "): empty the data folder and begin anew",
+            throw new IOException(file + " is damaged (" + e.getMessage() + "): empty the data directory and begin anew",
                     e);
         }
     }

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * A node's credentials in its data folder, shared by manager and agent: {@code certificates/node.pem} with key, certificate and roots in
+ * A node's credentials in its data directory, shared by manager and agent: {@code certificates/node.pem} with key, certificate and roots in
  * one file, so that they always belong together; {@code certificates/request.pem} with the key of a request that is under way, so that
  * one whose answer got lost can be repeated; {@code certificates/hosts} with where clients look for the node, one name a line, for whichever of
  * its processes asks for the next certificate. Only the owner may read them.
@@ -56,7 +56,7 @@ public final class CredentialFile {
                     Certificates.parse(certificates.get(0)), RootCertificate.parse(certificates.get(1)), outgoing));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(path() + " is damaged (" + e.getMessage()
-                    + "): bring it back, or empty the data folder and join again with a token", e);
+                    + "): bring it back, or empty the data directory and join again with a token", e);
         }
     }
 

@@ -18,13 +18,13 @@ import org.slf4j.event.Level;
 
 /**
  * Renews a node's certificate in time, and at once when it has to say something else, lacks a name, or is not good at this time. Manager and agent of one node share it: who comes
- * first renews, the other finds the new one in the data folder. {@link #run} is for one thread, {@link #want} for any.
+ * first renews, the other finds the new one in the data directory. {@link #run} is for one thread, {@link #want} for any.
  */
 public final class CredentialRenewal {
 
     private static final Logger log = LoggerFactory.getLogger(CredentialRenewal.class);
 
-    /** How often the data folder is looked at; bounds what a stepped clock or a long sleep can do. */
+    /** How often the data directory is looked at; bounds what a stepped clock or a long sleep can do. */
     private static final Duration LOOK = Duration.ofSeconds(5);
     /** While the certificate says what it should not, or nobody accepts it. */
     private static final Duration SOON = Duration.ofMillis(500);

@@ -260,7 +260,7 @@ class CredentialRenewalTest {
         assertThat(told).hasSize(1);
     }
 
-    /** Manager and agent of a node hear of it in the same moment, and one of them finds the folder locked. */
+    /** Manager and agent of a node hear of it in the same moment, and one of them finds the directory locked. */
     @Test
     void looksAgainSoonWhileItStillTrustsAReplacedRoot() throws Exception {
         CertificateAuthority successor = cluster.successor();

@@ -10,7 +10,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What was in a folder, to put it back after it was hurt. */
+/** What was in a directory, to put it back after it was hurt. */
 public final class DirectorySnapshot implements AutoCloseable {
 
     private final Path directory;
@@ -20,7 +20,7 @@ public final class DirectorySnapshot implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** Copies a folder that nobody changes. */
+    /** Copies a directory that nobody changes. */
     public static DirectorySnapshot of(Path directory) {
         DirectorySnapshot copy = new DirectorySnapshot(directory);
         copy(directory, copy.kept.path());
@@ -32,7 +32,7 @@ public final class DirectorySnapshot implements AutoCloseable {
         return files(kept.path());
     }
 
-    /** Makes the folder what it was. */
+    /** Makes the directory what it was. */
     public void restore() {
         TestFolder.delete(directory);
         copy(kept.path(), directory);

@@ -206,7 +206,7 @@ public final class DockerEngine implements AutoCloseable {
                 .findFirst();
     }
 
-    /** A daemon that we started, with all that it has in one folder. */
+    /** A daemon that we started, with all that it has in one directory. */
     private static final class OwnDaemon implements AutoCloseable {
 
         private final TestFolder directory;
@@ -386,7 +386,7 @@ public final class DockerEngine implements AutoCloseable {
             }
         }
 
-        /** Below our folder, the deepest first. */
+        /** Below our directory, the deepest first. */
         private List<String> mounts() throws IOException {
             try (Stream<String> lines = Files.lines(Path.of("/proc/self/mounts"), StandardCharsets.UTF_8)) {
                 return lines.map(line -> line.split(" ")[1]).filter(point -> point.startsWith(directory.path() + "/"))

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The data folder of a manager that is alone, with each of its files missing or damaged, one by one: the manager says in one line what
+ * The data directory of a manager that is alone, with each of its files missing or damaged, one by one: the manager says in one line what
  * is wrong and what to do, or it goes on with the whole state. It never goes on with less.
  */
 @Tag("on-request")

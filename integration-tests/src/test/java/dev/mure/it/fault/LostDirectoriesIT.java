@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A manager of three loses its data folder, or finds it damaged: the others go on, and it is replaced by two commands. */
+/** A manager of three loses its data directory, or finds it damaged: the others go on, and it is replaced by two commands. */
 @Tag("on-request")
 class LostDirectoriesIT {
 

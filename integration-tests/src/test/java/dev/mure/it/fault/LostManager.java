@@ -16,12 +16,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A manager that loses its data folder, or a part of it, and is replaced by a new one on the same machine. */
+/** A manager that loses its data directory, or a part of it, and is replaced by a new one on the same machine. */
 final class LostManager {
 
     private LostManager() {}
 
-    /** Empties its folder and starts it again to join; then has the node removed that it was. */
+    /** Empties its directory and starts it again to join; then has the node removed that it was. */
     static ManagerNode replace(LocalCluster cluster, ManagerNode lost) {
         lost.process().kill();
         Node before = node(cluster, lost).orElseThrow();

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** One shell in an empty folder, into which a reader types a page from top to bottom. */
+/** One shell in an empty directory, into which a reader types a page from top to bottom. */
 final class ManualShell {
 
     private static final Duration LIMIT = Duration.ofMinutes(10);

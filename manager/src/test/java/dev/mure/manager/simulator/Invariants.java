@@ -312,7 +312,7 @@ final class Invariants {
         }
     }
 
-    /** I20: what a slot has on a node, volumes and folders, is used by one task at a time, also where the node was given up in between. */
+    /** I20: what a slot has on a node, volumes and directories, is used by one task at a time, also where the node was given up in between. */
     private void aloneWithItsData(SimulatedAgent agent) {
         Map<SlotId, String> alive = new HashMap<>();
         for (SimulatedContainer container : agent.containers()) {

@@ -26,7 +26,7 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Services with volumes, in three histories of eight, and with folders of their nodes, in two others, and I19: no slot ever starts elsewhere than where it started with its volume, unless a user
+ * Services with volumes, in three histories of eight, and with directories of their nodes, in two others, and I19: no slot ever starts elsewhere than where it started with its volume, unless a user
  * asks for it. Where that was is noted anew from what agents report. Draws from a source of its own, so that the other histories do not
  * depend on it.
  */

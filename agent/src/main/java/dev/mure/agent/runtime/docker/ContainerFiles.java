@@ -16,11 +16,11 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * How the engine brings secrets and configs into a container: `/run/secrets` is one folder, all else is mounted file by file. A file can't be
- * mounted below a folder that is read-only.
+ * How the engine brings secrets and configs into a container: `/run/secrets` is one directory, all else is mounted file by file. A file can't be
+ * mounted below a directory that is read-only.
  *
  * @param entries
- *            what is to be in the task's folder
+ *            what is to be in the task's directory
  * @param mounts
  *            what of it is mounted where, by the place in the container
  * @param variables
@@ -65,7 +65,7 @@ record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
         return Optional.of(number.isEmpty() ? 0 : Integer.valueOf(number));
     }
 
-    /** Asks for the mounts, as such that fail when the source is not there: binds would make an empty folder in its place. */
+    /** Asks for the mounts, as such that fail when the source is not there: binds would make an empty directory in its place. */
     CreateContainerCmd mount(CreateContainerCmd create, Path directory) {
         if (mounts.isEmpty()) {
             return create;

@@ -37,7 +37,7 @@ final class EngineCapabilities {
         return "2".equals(engine.getCGroupVersion());
     }
 
-    /** One that is not root has a network of its own for its containers, and folders of its own. */
+    /** One that is not root has a network of its own for its containers, and directories of its own. */
     static boolean isRootless(Info engine) {
         return Objects.requireNonNullElse(engine.getSecurityOptions(), List.<String>of()).stream()
                 .anyMatch(option -> option.contains("name=rootless"));

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Mounts as the engine's API has them. Never its older way to say them, `Binds`: that makes an empty folder of a source that is not there.
+ * Mounts as the engine's API has them. Never its older way to say them, `Binds`: that makes an empty directory of a source that is not there.
  */
 final class EngineMounts {
 

@@ -27,7 +27,7 @@ record RemappedRoot(int uid, int gid) {
         if (options.stream().noneMatch(option -> option.contains("name=userns"))) {
             return Optional.of(OURS);
         }
-        // Such an engine keeps its data in a folder that it calls after that user.
+        // Such an engine keeps its data in a directory that it calls after that user.
         Matcher directory = DIRECTORY.matcher(Objects.requireNonNullElse(engine.getDockerRootDir(), ""));
         return directory.matches()
                 ? Optional.of(new RemappedRoot(Integer.parseInt(directory.group(1)), Integer.parseInt(directory.group(2))))

@@ -33,7 +33,7 @@ record SecretEnvLauncher(BundledExecutable program) {
     /** Where containers have the secrets that become variables. */
     static final String DIRECTORY = "/run/mure-variables";
 
-    /** In that folder, for this machine's processor; empty if there is none for it. */
+    /** In that directory, for this machine's processor; empty if there is none for it. */
     static Optional<SecretEnvLauncher> in(Path directory) throws IOException {
         try (InputStream resource =
                 SecretEnvLauncher.class.getResourceAsStream("with-secrets-" + System.getProperty("os.arch"))) {

@@ -74,7 +74,7 @@ final class HealthMonitor {
         log.debug("Task {}: check {} -> {}", plan.taskId(), result, progress);
     }
 
-    /** In the task's environment and folder, as everything else that the task does. */
+    /** In the task's environment and directory, as everything else that the task does. */
     private HealthCheckResult run() throws IOException, InterruptedException {
         OutputLog output = directory.checkOutput();
         List<String> command = new ArrayList<>(detached);

@@ -17,15 +17,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an image folder's `image.json` says: the fields of an OCI image config and Docker's `Healthcheck`, at the top or below
+ * What an image directory's `image.json` says: the fields of an OCI image config and Docker's `Healthcheck`, at the top or below
  * `config`.
  *
- * @param folder
- *            the image's folder, absolute
+ * @param directory
+ *            the image's directory, absolute
  * @param env
  *            `KEY=value`
  * @param workingDir
- *            relative to the folder unless absolute; empty for the folder itself
+ *            relative to the directory unless absolute; empty for the directory itself
  * @param stopSignal
  *            empty for SIGTERM
  */

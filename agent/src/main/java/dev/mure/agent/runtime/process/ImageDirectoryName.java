@@ -6,12 +6,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Names an image folder: `web:1`, `team/web:1`; without a tag it is `latest`. `docker.io/library/web:1` and `library/web:1`
+ * Names an image directory: `web:1`, `team/web:1`; without a tag it is `latest`. `docker.io/library/web:1` and `library/web:1`
  * are the same as `web:1`, as in Docker.
  */
 record ImageDirectoryName(String name, String tag) {
 
-    /** As Docker's; without dots at an end of a component, so that no reference leads out of the images' folder. */
+    /** As Docker's; without dots at an end of a component, so that no reference leads out of the images' directory. */
     private static final String COMPONENT = "[a-z0-9]+(?:[._-]+[a-z0-9]+)*";
     private static final Pattern REFERENCE =
             Pattern.compile("(?:docker\\.io/)?(?:library/)?(?<name>" + COMPONENT + "(?:/"
@@ -22,7 +22,7 @@ record ImageDirectoryName(String name, String tag) {
         Matcher matcher = REFERENCE.matcher(text);
         if (text.length() > MAX_LENGTH || !matcher.matches()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE,
-                    "No such image: " + text + " (the process runtime takes NAME[:TAG], the name of an image folder)");
+                    "No such image: " + text + " (the process runtime takes NAME[:TAG], the name of an image directory)");
         }
         String tag = matcher.group("tag");
         return new ImageDirectoryName(matcher.group("name"), tag == null ? "latest" : tag);

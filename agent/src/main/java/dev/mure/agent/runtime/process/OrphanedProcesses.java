@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Tasks whose folder is gone, since somebody emptied the data folder of their node: only their variables tell whose they are. */
+/** Tasks whose directory is gone, since somebody emptied the data directory of their node: only their variables tell whose they are. */
 final class OrphanedProcesses {
 
     private static final Duration LOOK = Duration.ofMillis(50);

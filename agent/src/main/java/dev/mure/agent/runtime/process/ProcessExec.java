@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A command beside a task that is a process: in the task's environment and folder, as the agent's user. It gets a terminal from the
+ * A command beside a task that is a process: in the task's environment and directory, as the agent's user. It gets a terminal from the
  * program `script`.
  */
 final class ProcessExec implements RunningCommand {

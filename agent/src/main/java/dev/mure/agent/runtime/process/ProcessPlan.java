@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is started for a task, fixed when it was prepared and kept in its folder.
+ * What is started for a task, fixed when it was prepared and kept in its directory.
  *
  * @param command
  *            program and arguments, not empty
@@ -122,7 +122,7 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         return command.isEmpty();
     }
 
-    /** Whether the task is of that node. One whose plan is lost has nobody else: a folder of tasks is used by one node at a time. */
+    /** Whether the task is of that node. One whose plan is lost has nobody else: a directory of tasks is used by one node at a time. */
     boolean isOf(NodeScope scope) {
         return isLost() || scope.equals(new NodeScope(clusterId, nodeId));
     }

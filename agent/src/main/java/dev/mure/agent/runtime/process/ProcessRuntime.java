@@ -43,7 +43,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks as processes of the agent's user. Each has a folder with its plan, its identity, its output and, in the end,
+ * Runs tasks as processes of the agent's user. Each has a directory with its plan, its identity, its output and, in the end,
  * its exit code; a shell shim that outlives the agent writes the last three.
  */
 public final class ProcessRuntime implements ContainerRuntime {
@@ -81,12 +81,12 @@ public final class ProcessRuntime implements ContainerRuntime {
     private final ConcurrentHashMap<String, HealthMonitor> monitors = new ConcurrentHashMap<>();
 
     /**
-     * Makes the folder if need be.
+     * Makes the directory if need be.
      *
      * @param images
-     *            the folder of the images
+     *            the directory of the images
      * @param directories
-     *            where the tasks' folders are; one runtime at a time may use it
+     *            where the tasks' directories are; one runtime at a time may use it
      * @param version
      *            Mure's own
      */
@@ -160,7 +160,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         return held;
     }
 
-    /** Those of another node may be in the folder, if that was kept, or run on without one. */
+    /** Those of another node may be in the directory, if that was kept, or run on without one. */
     @Override
     public List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException {
         List<NeighbourContainer> found = new ArrayList<>();
@@ -237,7 +237,7 @@ public final class ProcessRuntime implements ContainerRuntime {
     private TaskFileMounts memory(List<TaskFile> files) throws ContainerRuntimeException {
         return memory.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 files.getFirst()
-                        + ": this machine has no folder in memory (/run, /dev/shm) that the agent may write to"));
+                        + ": this machine has no directory in memory (/run, /dev/shm) that the agent may write to"));
     }
 
     @Override
@@ -255,7 +255,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         }
     }
 
-    /** Images are folders of this machine. */
+    /** Images are directories of this machine. */
     @Override
     public Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit) {
         return Optional.empty();

@@ -10,16 +10,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How a plain process gets its secrets and configs: as files in a folder that a variable names, as systemd does it, and as variables.
+ * How a plain process gets its secrets and configs: as files in a directory that a variable names, as systemd does it, and as variables.
  *
  * @param entries
- *            what is to be in the folder
+ *            what is to be in the directory
  * @param variables
  *            by their names; never written down
  */
 record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, String> variables) {
 
-    /** The variable that names the folder. */
+    /** The variable that names the directory. */
     static final String DIRECTORY = "CREDENTIALS_DIRECTORY";
 
     static ProcessSecrets of(List<TaskFile> files) throws ContainerRuntimeException {
@@ -33,7 +33,7 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
                             file + ": target " + target.getName() + " is not possible for a plain process, which finds"
                                     + " it in $" + DIRECTORY + ": use a name without '/' at its beginning");
                 }
-                // Only its owner can give a file away, and the folder lets nobody else in.
+                // Only its owner can give a file away, and the directory lets nobody else in.
                 TaskFileMounts.Entry entry =
                         new TaskFileMounts.Entry(file.content(), Optional.empty(), Optional.empty(), target.getMode());
                 if (entries.put(target.getName(), entry) != null) {

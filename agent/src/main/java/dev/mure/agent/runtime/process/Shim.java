@@ -30,7 +30,7 @@ record Shim(BundledExecutable script, List<String> detached, Optional<Path> env)
 
     private static final Duration START_LIMIT = Duration.ofSeconds(10);
 
-    /** Lies beside the folders of the tasks. */
+    /** Lies beside the directories of the tasks. */
     static Shim in(Path directories, List<String> detached) throws IOException {
         try (InputStream text = Objects.requireNonNull(Shim.class.getResourceAsStream("shim.sh"))) {
             return new Shim(new BundledExecutable(directories.resolve("shim.sh"), text.readAllBytes()), detached,

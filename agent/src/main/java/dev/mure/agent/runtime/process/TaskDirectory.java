@@ -59,7 +59,7 @@ record TaskDirectory(Path path) {
         return new OutputLog(path.resolve("check.log"));
     }
 
-    /** Makes the folder with its plan, whole or not at all. */
+    /** Makes the directory with its plan, whole or not at all. */
     void create(ProcessPlan plan) throws IOException {
         Path unfinished = path.resolveSibling("." + path.getFileName() + ".new");
         delete(unfinished);
@@ -161,7 +161,7 @@ record TaskDirectory(Path path) {
         }
     }
 
-    /** Removes a folder with what is in it, without following links. */
+    /** Removes a directory with what is in it, without following links. */
     static void delete(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             return;

@@ -29,7 +29,7 @@ final class TaskOutputs implements AutoCloseable {
         this.directories = directories;
     }
 
-    /** Of the tasks whose folders are there, and will be. */
+    /** Of the tasks whose directories are there, and will be. */
     static TaskOutputs keep(Path directories) {
         TaskOutputs kept = new TaskOutputs(directories);
         kept.keeper.start();

@@ -6,7 +6,7 @@
 #   FOLDER/output.log  what the command writes
 #   FOLDER/exit        the command's exit code, once it has ended
 
-folder=$1
+directory=$1
 shift
 # The task's PATH is for the task: it may lack what we need.
 task_path=$PATH
@@ -16,7 +16,7 @@ read -r boot </proc/sys/kernel/random/boot_id
 
 # noclobber makes the file ours or nobody's: of two shims that were started for one task only one runs the command.
 set -C
-echo "$pid $start $boot" 2>/dev/null >"$folder/identity" || exit 0
+echo "$pid $start $boot" 2>/dev/null >"$directory/identity" || exit 0
 set +C
 
 # What the shell says of signals is not the command's output.
@@ -25,20 +25,20 @@ exec 2>/dev/null
 # Whoever reads the started line may signal: from then on a signal reaches the command, or ends what becomes the command.
 # The line is written by a subshell, since without a reader it costs the writer's life.
 setsid /bin/sh -c '
-    folder=$1
+    directory=$1
     PATH=$2
     shift 2
     read -r pid _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ start _ </proc/$$/stat
     read -r boot </proc/sys/kernel/random/boot_id
-    echo "$pid $start $boot" >"$folder/command"
+    echo "$pid $start $boot" >"$directory/command"
     # The agent may be one of the last to go when memory runs out. Its tasks are not.
     { echo 0 >/proc/self/oom_score_adj; } 2>/dev/null
     (echo started)
-    exec "$@" </dev/null >>"$folder/output.log" 2>&1
-' command "$folder" "$task_path" "$@" 2>>"$folder/output.log"
+    exec "$@" </dev/null >>"$directory/output.log" 2>&1
+' command "$directory" "$task_path" "$@" 2>>"$directory/output.log"
 code=$?
 
-echo "$code" >"$folder/exit.new"
-mv -f "$folder/exit.new" "$folder/exit"
+echo "$code" >"$directory/exit.new"
+mv -f "$directory/exit.new" "$directory/exit"
 # A task ends as a whole, as a container does.
-read -r pid _ <"$folder/command" && kill -s KILL -- "-$pid"
+read -r pid _ <"$directory/command" && kill -s KILL -- "-$pid"

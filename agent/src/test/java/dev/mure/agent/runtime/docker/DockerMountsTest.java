@@ -136,7 +136,7 @@ class DockerMountsTest {
         assertThat(directory.resolve("file")).hasContent("kept");
     }
 
-    /** The engine would take the folder that it had before. */
+    /** The engine would take the directory that it had before. */
     @Test
     void aVolumeThatIsThereWithOtherOptionsIsRefused(@TempDir Path directory) throws Exception {
         Path other = Files.createDirectory(directory.resolve("other"));

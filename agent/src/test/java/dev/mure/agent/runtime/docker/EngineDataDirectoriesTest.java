@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which folders fill up with images. */
+/** Which directories fill up with images. */
 class EngineDataDirectoriesTest {
 
     @TempDir

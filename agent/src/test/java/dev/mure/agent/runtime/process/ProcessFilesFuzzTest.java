@@ -50,7 +50,7 @@ class ProcessFilesFuzzTest {
                 .hasMessageContaining("is not an OCI image config");
     }
 
-    /** None leads out of the folder of the images. */
+    /** None leads out of the directory of the images. */
     @Test
     void references() {
         Fuzz.refusing(ContainerRuntimeException.class).texts(

@@ -73,7 +73,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         return "box:2";
     }
 
-    /** Somebody emptied the data folder, and the machine joined as another node. */
+    /** Somebody emptied the data directory, and the machine joined as another node. */
     @Test
     void aTaskOfAnotherNodeIsFoundAndEndedAlsoWithoutItsDirectory() throws Exception {
         for (boolean emptied : new boolean[]{true, false}) {

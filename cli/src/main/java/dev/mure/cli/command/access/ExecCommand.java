@@ -37,7 +37,7 @@ public final class ExecCommand implements Command {
                 .flag("-t", "--tty", "Give it a terminal.")
                 .list("-e", "--env", "KEY=VALUE", "Set a variable; KEY alone takes its value from here.")
                 .value("-u", "--user", "USER[:GROUP]", "Run it as that user.")
-                .value("-w", "--workdir", "PATH", "Run it in that folder.")
+                .value("-w", "--workdir", "PATH", "Run it in that directory.")
                 .stopAtFirstArgument()
                 .build();
     }

@@ -8,7 +8,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Completion for zsh: a function for each command. It may be sourced, or lie in a folder of {@code $fpath}. */
+/** Completion for zsh: a function for each command. It may be sourced, or lie in a directory of {@code $fpath}. */
 final class ZshScript {
 
     private final StringBuilder script = new StringBuilder();
@@ -20,7 +20,7 @@ final class ZshScript {
         String function = "_" + program;
         all.script.append("#compdef ").append(program).append('\n');
         all.add(function, root);
-        // Zsh calls the whole file when it is in a folder, and then wants an answer.
+        // Zsh calls the whole file when it is in a directory, and then wants an answer.
         all.script.append("""
                 if [[ $funcstack[1] == %1$s ]]; then
                   %1$s "$@"

@@ -15,15 +15,15 @@ final class EnvironmentReference {
                     new Entry("MURE_CERT", "File with the client certificate for tcp:// in --host or MURE_HOST."),
                     new Entry("MURE_CONTEXT", "Context to use, as with --context."),
                     new Entry("MURE_CONFIG",
-                            "Folder of contexts. Default: $XDG_CONFIG_HOME/mure, else ~/.config/mure."),
+                            "Directory of contexts. Default: $XDG_CONFIG_HOME/mure, else ~/.config/mure."),
                     new Entry("MURE_LAB", "Which of your labs 'mure lab' means."),
                     new Entry("BROWSER", "The program with which 'mure ui' opens its pages. Default: the desktop's."),
-                    new Entry("DOCKER_CONFIG", "Folder of the logins that --with-registry-auth passes on."
+                    new Entry("DOCKER_CONFIG", "Directory of the logins that --with-registry-auth passes on."
                             + " Default: ~/.docker."),
                     new Entry("COMPOSE_PROFILES", "Profiles of compose files, with commas between, where no --profile"
                             + " is given.")),
             new Glossary("Managers and agents", "Variable",
-                    new Entry("MURE_DATA_DIR", "The data folder; commands look for the manager's socket there. Default:"
+                    new Entry("MURE_DATA_DIR", "The data directory; commands look for the manager's socket there. Default:"
                             + " /var/lib/mure for root, else $XDG_DATA_HOME/mure, else ~/.local/share/mure."),
                     new Entry("MURE_JOIN_TOKEN",
                             "Join token, also for 'mure swarm join'. Unlike --token it does not show"
@@ -42,12 +42,12 @@ final class EnvironmentReference {
                             + " for open connections."),
                     new Entry("MURE_JAVA_HOME",
                             "The JDK to run on, 25 or newer. Default: the runtime of the package, else"
-                                    + " the first that fits of $JAVA_HOME, the PATH and the usual folders.")));
+                                    + " the first that fits of $JAVA_HOME, the PATH and the usual directories.")));
 
     static final List<Glossary> PLACES = List.of(
             new Glossary("Files", "Path",
                     new Entry("/var/lib/mure",
-                            "The data folder: who this node is, and a manager's state. Belongs to the"
+                            "The data directory: who this node is, and a manager's state. Belongs to the"
                                     + " user mure. Never start two nodes from copies of it."),
                     new Entry("/var/lib/mure/node", "The id of the node."),
                     new Entry("/var/lib/mure/certificates", "Its private key and certificate, in node.pem."),
@@ -62,7 +62,7 @@ final class EnvironmentReference {
                             + " reads it again."),
                     new Entry("/var/lib/mure-agent",
                             "The agent's own state. Belongs to root. Without the packages it is"
-                                    + " agent in the data folder."),
+                                    + " agent in the data directory."),
                     new Entry("/etc/mure/manager.env", "Variables of the service mure-manager, such as"
                             + " MURE_MANAGER_ARGS=--http-port 7372."),
                     new Entry("/etc/mure/agent.env", "The same for mure-agent. 'mure swarm init' and 'join' write both"
@@ -74,13 +74,13 @@ final class EnvironmentReference {
             new Glossary("Sockets", "Path",
                     new Entry("/run/mure/mure.sock",
                             "The manager of this machine. Root and the group mure may use it, and"
-                                    + " so do everything. Without the packages it is mure.sock in the data folder."),
+                                    + " so do everything. Without the packages it is mure.sock in the data directory."),
                     new Entry("/var/lib/mure/agent.sock",
                             "Where commands ask while no manager runs on the node, as for 'mure swarm leave' on a worker."),
                     new Entry("/run/mure/docker.sock",
                             "Docker's API: the node's engine with the swarm in it, for those who"
                                     + " may use the engine. A request starts an agent that was stopped, unless mure-agent.socket"
-                                    + " was stopped too. Without the packages it is docker.sock in the data folder.")),
+                                    + " was stopped too. Without the packages it is docker.sock in the data directory.")),
             new Glossary("Ports", "Port",
                     new Entry("7370/tcp", "On managers, for all nodes and for programs: gRPC (--grpc-port)."),
                     new Entry("7371/tcp", "On managers, for the other managers: Raft (--raft-port)."),

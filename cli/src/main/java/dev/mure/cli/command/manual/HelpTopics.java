@@ -23,7 +23,7 @@ final class HelpTopics {
 
     private final SortedMap<String, Path> pages = new TreeMap<>();
 
-    /** @param docs their folder; without it there are none */
+    /** @param docs their directory; without it there are none */
     HelpTopics(Optional<Path> docs) {
         docs.filter(Files::isDirectory).ifPresent(this::find);
     }

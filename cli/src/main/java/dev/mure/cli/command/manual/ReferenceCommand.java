@@ -24,7 +24,7 @@ public final class ReferenceCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] DIR", "Write the reference of all commands into a folder.")
+        return FlagSpecs.command("[OPTIONS] DIR", "Write the reference of all commands into a directory.")
                 .flag("--man", "As man pages, not in Markdown.")
                 .build();
     }

@@ -20,7 +20,7 @@ final class NodeRemove implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NODE [NODE...]", "Remove one or more nodes from the cluster.", "",
                 "The node must be down, and a manager must not answer any more or have left. It does not come back: on the same"
-                        + " machine a new node starts with an empty data folder.")
+                        + " machine a new node starts with an empty data directory.")
                 .aliases("remove")
                 .flag("-f", "--force", "Remove a node that is not down too; its tasks count as lost.")
                 .flag("--release-volumes",

@@ -33,7 +33,7 @@ record RoleChange(CertificateRole role) implements Command {
     public CommandSpec spec() {
         return (role == CertificateRole.CERTIFICATE_ROLE_MANAGER
                 ? FlagSpecs.command("NODE [NODE...]", "Promote one or more nodes to manager in the swarm.", "",
-                        "A node manages as soon as a manager process on its data folder has joined: one that stands by, because the"
+                        "A node manages as soon as a manager process on its data directory has joined: one that stands by, because the"
                                 + " node was demoted or it was started with 'mure manager --standby', does so by itself.")
                 : FlagSpecs.command("NODE [NODE...]", "Demote one or more nodes from manager in the swarm.", "",
                         "The node loses its vote and goes on as a worker; its tasks stay, and its manager process stands by. Refused"
@@ -98,7 +98,7 @@ record RoleChange(CertificateRole role) implements Command {
             }
             if (deadline.isOver()) {
                 invocation.err().append("mure: no manager has joined from ").append(node)
-                        .append(" yet: if none runs there, start one on its data folder with 'mure manager --join ")
+                        .append(" yet: if none runs there, start one on its data directory with 'mure manager --join ")
                         .append(manager).append("'\n");
                 return;
             }

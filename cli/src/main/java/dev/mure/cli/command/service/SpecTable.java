@@ -123,7 +123,7 @@ final class SpecTable {
                     "For example net.core.somaxconn=1024.", "task.container.sysctls", LabelEdits.RULE),
             new ListFlags<>("", "--ulimit", "NAME=SOFT[:HARD]", "NAME", "a limit of its processes",
                     "For example nofile=1024:2048.", "task.container.ulimits", new UlimitEdits()),
-            new ListFlags<>("", "--mount", "MOUNT", "TARGET", "a volume, a folder of the node or a tmpfs",
+            new ListFlags<>("", "--mount", "MOUNT", "TARGET", "a volume, a directory of the node or a tmpfs",
                     "For example type=volume,source=data,target=/data. Further keys: readonly, volume-driver, volume-opt,"
                             + " volume-label, volume-nocopy, volume-subpath; type=bind with bind-propagation, bind-recursive,"
                             + " bind-create-src; type=tmpfs with tmpfs-size, tmpfs-mode.",

@@ -32,7 +32,7 @@ final class ComposeFlags {
         return specs
                 .list("-c", "--compose-file", "FILE",
                         "A compose file, or - for the standard input; later ones are laid over"
-                                + " earlier ones. Default: compose.yml or docker-compose.yml in this folder.")
+                                + " earlier ones. Default: compose.yml or docker-compose.yml in this directory.")
                 .list("--env-file", "FILE", "Variables for the files, in place of the .env beside the first one.")
                 .list("--profile", "NAME", "Also the services of that profile. May be repeated.");
     }
@@ -72,6 +72,6 @@ final class ComposeFlags {
                     .toList();
         }
         return List.of(USUAL.stream().filter(file -> new File(file).exists()).findFirst()
-                .orElseThrow(() -> new UsageErrors("no compose.yml in this folder: name a file with -c")));
+                .orElseThrow(() -> new UsageErrors("no compose.yml in this directory: name a file with -c")));
     }
 }

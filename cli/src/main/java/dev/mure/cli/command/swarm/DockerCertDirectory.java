@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 
-/** A client certificate in the three files that Docker's client wants, in a folder of their own. */
+/** A client certificate in the three files that Docker's client wants, in a directory of their own. */
 record DockerCertDirectory(Path path) {
 
     private static final String AUTHORITY = "ca.pem";
@@ -26,7 +26,7 @@ record DockerCertDirectory(Path path) {
         return new DockerCertDirectory(Path.of(text).toAbsolutePath().normalize());
     }
 
-    /** Makes the folder, before anything is asked for that would be lost without it. */
+    /** Makes the directory, before anything is asked for that would be lost without it. */
     void prepare() {
         try {
             if (!Files.isDirectory(path)) {
@@ -40,7 +40,7 @@ record DockerCertDirectory(Path path) {
             }
         } catch (FileAlreadyExistsException e) {
             throw new CommandException(ExitCode.FAILURE, path + " has files of another certificate or is none: name a new"
-                    + " folder");
+                    + " directory");
         } catch (IOException e) {
             throw new CommandException(ExitCode.FAILURE, "can't make " + path + ": " + PrivateFile.reason(e));
         }
@@ -63,7 +63,7 @@ record DockerCertDirectory(Path path) {
                 TextFile.read(path.resolve(KEY)));
     }
 
-    /** What to type next, here or where the folder was brought to. */
+    /** What to type next, here or where the directory was brought to. */
     String nextSteps(String manager) {
         String endpoint = "host=tcp://" + manager + ',' + field("ca", AUTHORITY) + ',' + field("cert", CERTIFICATE)
                 + ',' + field("key", KEY);

@@ -81,7 +81,7 @@ final class SwarmBackup implements Command {
             throw new UsageErrors("FILE can't be \"" + argument + "\"");
         }
         if (file.getFileName() == null || Files.isDirectory(file)) {
-            throw new CommandException(ExitCode.FAILURE, file + " is a folder: name a file");
+            throw new CommandException(ExitCode.FAILURE, file + " is a directory: name a file");
         }
         if (Files.exists(file) && !force) {
             throw new CommandException(ExitCode.FAILURE, file + " is there already: --force replaces it");

@@ -53,7 +53,7 @@ final class SwarmClientCertificate implements Command {
                 .flag("--renewable", "For a program: who has it may renew it, until it is revoked.")
                 .value("-o", "--output", "FILE", "Write to a new file that only you may read, and not to the screen.")
                 .value("--docker", "DIR",
-                        "Write ca.pem, cert.pem and key.pem for Docker's client to a new folder, and print what to type next.")
+                        "Write ca.pem, cert.pem and key.pem for Docker's client to a new directory, and print what to type next.")
                 .flag("--list", "List the certificates that may still be good.")
                 .value("--renew", "FILE|DIR",
                         "Renew what --output or --docker wrote, once a third of its time is over. For a timer.")

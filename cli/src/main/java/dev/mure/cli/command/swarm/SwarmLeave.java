@@ -23,7 +23,7 @@ final class SwarmLeave implements Command {
         return FlagSpecs.command("[OPTIONS]", "Make this node leave the swarm.", "",
                 "A manager hands leadership over, gives its vote back and ends. Refused if it is the last one, or if too few of the"
                         + " others answer. An agent has its tasks replaced elsewhere, stops them and ends; the node is listed as down"
-                        + " until 'mure node rm'. The data folder belongs to no cluster then. The services that 'mure swarm init' or 'join'"
+                        + " until 'mure node rm'. The data directory belongs to no cluster then. The services that 'mure swarm init' or 'join'"
                         + " started are stopped.")
                 .flag("-f", "--force", "Leave all the same.")
                 .build();

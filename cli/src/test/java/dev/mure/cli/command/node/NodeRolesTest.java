@@ -58,7 +58,7 @@ class NodeRolesTest extends TestWithManager {
 
         assertThat(mure("node", "promote", "n1")).isEqualTo(new CliRun(ExitCode.OK,
                 "Node n1 promoted to a manager in the swarm.\n", "mure: no manager has joined from n1 yet: if none runs"
-                        + " there, start one on its data folder with 'mure manager --join 10.0.0.1:7370'\n"));
+                        + " there, start one on its data directory with 'mure manager --join 10.0.0.1:7370'\n"));
     }
 
     @Test

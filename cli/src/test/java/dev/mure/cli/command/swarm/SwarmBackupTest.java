@@ -104,7 +104,7 @@ class SwarmBackupTest extends TestWithManager {
         String file = directory.resolve("b").toString();
         assertThat(mure("swarm", "backup").err()).startsWith("mure: missing argument: FILE");
         assertThat(mure("swarm", "backup", directory.toString()).err())
-                .isEqualTo("mure: " + directory + " is a folder: name a file\n");
+                .isEqualTo("mure: " + directory + " is a directory: name a file\n");
         assertThat(mure("swarm", "backup", "--passphrase-file", shortOne.toString(), file).err()).isEqualTo(
                 "mure: --passphrase-file " + shortOne + ": a passphrase must have at least 8 characters\n");
         assertThat(mure("swarm", "backup", "--passphrase", "--passphrase-file", "x", file).exitCode())

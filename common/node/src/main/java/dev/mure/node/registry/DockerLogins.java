@@ -34,7 +34,7 @@ public final class DockerLogins {
     private final Duration helperLimit;
 
     /**
-     * Those in one folder.
+     * Those in one directory.
      *
      * @param inVariable what has the same form and goes first; empty if there is nothing
      * @param helperEnvironment {@code HOME} and {@code PATH} of the credential helpers, which look for their data and for other programs there

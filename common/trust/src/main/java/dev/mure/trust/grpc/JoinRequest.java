@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets a node into a cluster: asks one manager after the other until one lets it in, and keeps what it gets in the data folder. If
+ * Gets a node into a cluster: asks one manager after the other until one lets it in, and keeps what it gets in the data directory. If
  * manager and agent of a node ask at the same time, one of them does and the other waits.
  *
  * @param wanted the least that the node is to be; empty: whatever the token is for
@@ -58,7 +58,7 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
      *
      * @param timeout how long it goes on while no manager answers
      * @throws EnrolmentRefusedException with the reason, also when the patience is over
-     * @throws IOException if the data folder can't be read or written
+     * @throws IOException if the data directory can't be read or written
      */
     public JoinResult join(Duration timeout) throws EnrolmentRefusedException, IOException, InterruptedException {
         Deadline deadline = Deadline.in(timeout);

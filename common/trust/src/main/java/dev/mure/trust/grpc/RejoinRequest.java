@@ -40,7 +40,7 @@ public record RejoinRequest(DataDirectory directory, List<String> managers) {
     /**
      * Asks until it is let in, however long that takes.
      *
-     * @param present what is in the folder
+     * @param present what is in the directory
      * @throws UnknownKeyException if the cluster does not know the node by its key
      */
     public Credentials untilAnswered(Credentials present) throws UnknownKeyException, InterruptedException {

@@ -85,7 +85,7 @@ public final class Statuses {
     }
 
     public static String removedLine(String nodeId) {
-        return "node " + nodeId + " was removed from this cluster: to come back it needs an empty data folder";
+        return "node " + nodeId + " was removed from this cluster: to come back it needs an empty data directory";
     }
 
     /** No leader is possible: nothing was done, and asking again soon does not help. */

@@ -73,7 +73,7 @@ public final class ObjectLookup {
     }
 
     /**
-     * A node that left or lost its folder and joined again is listed twice under its name until the old entry is removed: the name means the one
+     * A node that left or lost its directory and joined again is listed twice under its name until the old entry is removed: the name means the one
      * that is there.
      */
     public static Node node(ClusterState state, String reference) throws RejectedException {

@@ -84,9 +84,9 @@ final class SessionAdmission {
                 .map(Node::getDescription)
                 .filter(other -> !process.isEmpty() && !other.getProcess().isEmpty()
                         && !other.getProcess().equals(process))
-                .map(other -> SessionRegistry.tryAnother("another agent with this data folder is at work on "
-                        + other.getHostname() + ": if this folder is a copy of that one's, stop this agent, empty the"
-                        + " folder and join as a new node; else"));
+                .map(other -> SessionRegistry.tryAnother("another agent with this data directory is at work on "
+                        + other.getHostname() + ": if this directory is a copy of that one's, stop this agent, empty the"
+                        + " directory and join as a new node; else"));
     }
 
     /** What the machine has of another node is this one's as soon as that one is known to be down, and not if it comes back. */
@@ -108,7 +108,7 @@ final class SessionAdmission {
                 ? Optional.of(Status.FAILED_PRECONDITION.withDescription("this agent belongs to cluster "
                         + hello.getClusterId()
                         + ", this manager to cluster " + clusterId
-                        + ": start the agent with the address of its own cluster, or with an empty data folder"))
+                        + ": start the agent with the address of its own cluster, or with an empty data directory"))
                 : Optional.empty();
     }
 

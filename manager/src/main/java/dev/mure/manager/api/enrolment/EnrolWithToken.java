@@ -54,7 +54,7 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         if (known.isPresent() && !mayComeBack(known.get(), digest)) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "node " + request.getNodeId()
                     + " is in the cluster already, with another key: bring its certificates back, or join with an"
-                    + " empty data folder");
+                    + " empty data directory");
         }
         NodeRole role = known.filter(EnrolWithToken::isManager).isPresent() ? NodeRole.MANAGER : wantedRole(allowed);
         RequestChecks.require(role == NodeRole.WORKER || allowed == NodeRole.MANAGER || !wantsToManage(),

@@ -160,7 +160,7 @@ public final class HttpApiServer implements AutoCloseable {
     public void start() throws IOException {
         if (socket.toString().length() > MAX_SOCKET_PATH) {
             throw new IOException("the path of the socket " + socket + " is longer than " + MAX_SOCKET_PATH
-                    + " characters: choose a shorter data folder");
+                    + " characters: choose a shorter data directory");
         }
         Optional<GroupPrincipal> owners = group.isPresent() ? Optional.of(principal(group.get())) : Optional.empty();
         clearStale();
@@ -197,7 +197,7 @@ public final class HttpApiServer implements AutoCloseable {
             Files.deleteIfExists(socket);
             return;
         }
-        throw new IOException("another process serves " + socket + ": stop it or use another data folder");
+        throw new IOException("another process serves " + socket + ": stop it or use another data directory");
     }
 
     /** The port of the TCP door. */

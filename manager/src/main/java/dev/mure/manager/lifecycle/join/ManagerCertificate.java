@@ -8,7 +8,7 @@ import dev.mure.trust.NodeRole;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The certificate of a manager in its data folder. */
+/** The certificate of a manager in its data directory. */
 public final class ManagerCertificate {
 
     private ManagerCertificate() {}

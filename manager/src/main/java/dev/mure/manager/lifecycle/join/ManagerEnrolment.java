@@ -25,7 +25,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How a manager gets what it takes part with: from its folder, by making a cluster, or for a join token. */
+/** How a manager gets what it takes part with: from its directory, by making a cluster, or for a join token. */
 public final class ManagerEnrolment {
 
     /** What a manager takes part with. */
@@ -42,7 +42,7 @@ public final class ManagerEnrolment {
     private final String nodeId;
     private final SecureRandom random;
 
-    /** That of the node whose folder it is. */
+    /** That of the node whose directory it is. */
     public ManagerEnrolment(ManagerOptions options, DataDirectory directory, String nodeId, SecureRandom random) {
         this.options = options;
         this.directory = directory;

@@ -38,7 +38,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * A cluster that is being made: its authority and the certificate of its first manager lie in that manager's folder before anything
+ * A cluster that is being made: its authority and the certificate of its first manager lie in that manager's directory before anything
  * else does; the first objects of the state follow as soon as it leads, and then the authority's file goes.
  */
 public final class NewCluster {
@@ -57,7 +57,7 @@ public final class NewCluster {
     private final RandomGenerator random;
 
     /**
-     * The cluster that is made in a folder.
+     * The cluster that is made in a directory.
      *
      * @param autolock whether its managers shall need to be unlocked after a start
      */

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a worker's manager keeps in the data folder until it is one of the managers: its options may be years old by then. */
+/** What a worker's manager keeps in the data directory until it is one of the managers: its options may be years old by then. */
 public final class StandbyFile {
 
     /**

@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A manager process on the folder of a worker: it waits until the node is made a manager. It asks the cluster, and sees to the node's
- * certificate meanwhile, with the agent on the same folder if there is one.
+ * A manager process on the directory of a worker: it waits until the node is made a manager. It asks the cluster, and sees to the node's
+ * certificate meanwhile, with the agent on the same directory if there is one.
  */
 public final class StandbyManager {
 
@@ -158,7 +158,7 @@ public final class StandbyManager {
         }
     }
 
-    /** Those of the node: what is there, else what it gets for a token, a manager's too, else what an agent on the folder gets. */
+    /** Those of the node: what is there, else what it gets for a token, a manager's too, else what an agent on the directory gets. */
     private Credentials credentials() throws StartupException, IOException, InterruptedException {
         CredentialFile credentials = new CredentialFile(directory);
         if (credentials.read().isEmpty() && options.token().isPresent()) {
@@ -174,7 +174,7 @@ public final class StandbyManager {
         Optional<Credentials> found = credentials.read();
         while (found.isEmpty()) {
             if (!told) {
-                log.info("No certificate yet: waiting for an agent that joins with the folder {}", directory.path());
+                log.info("No certificate yet: waiting for an agent that joins with the directory {}", directory.path());
                 told = true;
             }
             Thread.sleep(PERIOD);

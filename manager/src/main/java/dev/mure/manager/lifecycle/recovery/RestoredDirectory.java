@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/** The data folder of the first manager of a cluster that is restored: all of it is written, or nothing is left. */
+/** The data directory of the first manager of a cluster that is restored: all of it is written, or nothing is left. */
 public final class RestoredDirectory {
 
     private final Path path;
@@ -50,16 +50,16 @@ public final class RestoredDirectory {
     }
 
     /**
-     * Refuses a folder that holds something.
+     * Refuses a directory that holds something.
      *
      * @throws StartupException if it does
      */
     public void requireEmpty() throws StartupException, IOException {
         if (Files.exists(path) && !Files.isDirectory(path)) {
-            throw new StartupException(path + " is no folder");
+            throw new StartupException(path + " is no directory");
         }
         if (!content().isEmpty()) {
-            throw new StartupException(path + " is not empty: name a fresh folder with --data-dir");
+            throw new StartupException(path + " is not empty: name a fresh directory with --data-dir");
         }
     }
 
@@ -67,7 +67,7 @@ public final class RestoredDirectory {
      * Makes a manager out of a state.
      *
      * @return its node id
-     * @throws StartupException if the state holds no authority to sign with, or another process takes the folder
+     * @throws StartupException if the state holds no authority to sign with, or another process takes the directory
      */
     public String write(ClusterState saved, String nodeName, RandomGenerator random, Instant now, Duration timeout)
             throws StartupException, RaftStartException, IOException {

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How a manager was told to be found, kept in its data folder: what a command line leaves out stays as it was. Empty is what it was never
+ * How a manager was told to be found, kept in its data directory: what a command line leaves out stays as it was. Empty is what it was never
  * told.
  */
 public record LastStart(Optional<String> name, Optional<String> advertise, Optional<String> listen,
@@ -23,13 +23,13 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
     private static final LastStart NONE = new LastStart(Optional.empty(), Optional.empty(), Optional.empty(),
             Optional.empty(), Optional.empty());
 
-    /** The one in a data folder, which need not be there. */
+    /** The one in a data directory, which need not be there. */
     public static LastStart in(Path dataDir) throws IOException {
         Path file = dataDir.resolve(FILE);
         return Files.exists(file) ? parse(file) : NONE;
     }
 
-    /** With the address at which the others know the member of this folder, if it is one: that can't change by itself. */
+    /** With the address at which the others know the member of this directory, if it is one: that can't change by itself. */
     public LastStart at(Optional<NodeAddress> raft) {
         return raft.map(known -> new LastStart(name, Optional.of(known.host()),
                 // It may have been moved since, to where it can't listen as before.
@@ -46,7 +46,7 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
         }
     }
 
-    /** For a folder whose node has left: whoever begins anew there is told anew. */
+    /** For a directory whose node has left: whoever begins anew there is told anew. */
     public static void forget(DataDirectory directory) throws IOException {
         Files.deleteIfExists(directory.resolve(FILE));
     }

@@ -18,12 +18,12 @@ import java.util.stream.Stream;
  * @param advertise host at which others reach it
  * @param httpPort where HTTP over TLS is served besides the socket
  * @param certificateNames at which clients look for this manager, besides the machine's name and where others reach it
- * @param socket path of the Unix socket; empty: in the data folder
+ * @param socket path of the Unix socket; empty: in the data directory
  * @param socketGroup whose members may use the socket; empty: the group of the process
  * @param snapshotEntries log entries after which a snapshot is written
- * @param standby waits on the folder of a worker until the node is made a manager
- * @param init makes a new cluster on a fresh folder
- * @param join managers of the cluster to join on a fresh folder, HOST:PORT; empty if none were named
+ * @param standby waits on the directory of a worker until the node is made a manager
+ * @param init makes a new cluster on a fresh directory
+ * @param join managers of the cluster to join on a fresh directory, HOST:PORT; empty if none were named
  * @param token join token, where one was given
  * @param autolock of a new cluster: its managers must be unlocked after each start
  * @param unlockKey unlocks this manager, where one was given
@@ -110,7 +110,7 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
         }
         if (socketGroup.isPresent() && socket.isEmpty()) {
             throw new UsageException(
-                    "--socket-group " + socketGroup.get() + " has no effect in the data folder, which"
+                    "--socket-group " + socketGroup.get() + " has no effect in the data directory, which"
                             + " only its owner may enter: add --socket PATH, for example /run/mure.sock");
         }
         if (init && standby) {

@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** The data keys in the folder of a manager, for a process that begins. */
+/** The data keys in the directory of a manager, for a process that begins. */
 public record StoredKeys(DataDirectory directory, RandomGenerator random) {
 
     /**

@@ -83,7 +83,7 @@ final class FailureAdvice {
                     .stream()
                     .filter(mount -> mount.getType() == Mount.Type.BIND)
                     .findFirst()
-                    .map(mount -> new Step("on " + nodeName(failed) + ", make the folder",
+                    .map(mount -> new Step("on " + nodeName(failed) + ", make the directory",
                             "mkdir -p " + ShellQuoting.quoted(mount.getSource())))
                     .orElseGet(
                             () -> new Step("mend the mount", update + "--mount-rm TARGET --mount-add MOUNT " + name));

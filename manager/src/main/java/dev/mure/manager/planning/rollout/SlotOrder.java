@@ -46,7 +46,7 @@ final class SlotOrder {
         Optional<Revision> revision = state.currentRevision(service);
         if (revision.filter(next -> LocalVolumes.hasLastingData(next.getTask())).isPresent()) {
             boolean volume = LocalVolumes.hasNamed(revision.get().getTask());
-            return Optional.of("two tasks would write to its " + (volume ? "volume" : "folder"));
+            return Optional.of("two tasks would write to its " + (volume ? "volume" : "directory"));
         }
         return revision.isEmpty() || move.serving().isEmpty()
                 ? Optional.empty()

@@ -78,7 +78,7 @@ public final class ResourceHandovers {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Named ones and folders of nodes, as far as they are written. */
+    /** Named ones and directories of nodes, as far as they are written. */
     private static List<String> volumes(ServiceSpec spec) {
         return spec.getTask().getContainer().getMountsList().stream()
                 .filter(mount -> !mount.getSource().isEmpty() && !mount.getReadOnly())

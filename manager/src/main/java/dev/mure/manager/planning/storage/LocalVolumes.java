@@ -61,7 +61,7 @@ public final class LocalVolumes {
         return named(spec).findAny().isPresent();
     }
 
-    /** Whether a task may write to what outlives it, a volume or a folder of its node: it should not run beside its successor. */
+    /** Whether a task may write to what outlives it, a volume or a directory of its node: it should not run beside its successor. */
     public static boolean hasLastingData(TaskSpec spec) {
         return hasNamed(spec) || spec.getContainer()
                 .getMountsList()

@@ -95,7 +95,7 @@ public final class DataKeys {
             log.info("This manager has data key {}", nextRing.newestId());
         }
         if (otherLock) {
-            log.info("The data keys in the folder {}",
+            log.info("The data keys in the directory {}",
                     nextLock.key().isPresent() ? "are locked with a new key" : "are not locked any more");
         }
     }

@@ -19,7 +19,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The data keys of a manager in its data folder, in {@code data-keys}, encrypted: with autolock by the unlock key, which lies nowhere on
+ * The data keys of a manager in its data directory, in {@code data-keys}, encrypted: with autolock by the unlock key, which lies nowhere on
  * this machine; without by a key in {@code data-keys.kek} beside it. Only the owner may read either.
  */
 public final class KeyFile {
@@ -64,7 +64,7 @@ public final class KeyFile {
     /**
      * The keys in the file; none if there is no file, as builds before encryption had none.
      *
-     * @param clusterId the cluster that the folder belongs to
+     * @param clusterId the cluster that the directory belongs to
      * @param given the unlock key, where somebody gave one; not looked at if the file is not locked
      * @throws LockedException if it is locked and no key was given
      * @throws WrongUnlockKeyException if it is locked with another key

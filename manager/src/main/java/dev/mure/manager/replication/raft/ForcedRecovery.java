@@ -27,7 +27,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * acknowledged and this member never got is lost, so the member with the newest entry is the one to take; the operator has to compare.
  * The other members must not come back: together they would still be a majority of the old cluster.
  *
- * <p>Works on the folder of a manager that does not run.
+ * <p>Works on the directory of a manager that does not run.
  */
 public final class ForcedRecovery {
 
@@ -104,7 +104,7 @@ public final class ForcedRecovery {
      * @param settings with the address at which the others know it
      * @param next with the one that it is to have
      * @return what the cluster was made of
-     * @throws RaftStartException as {@link #look}, or if the folder can't be written
+     * @throws RaftStartException as {@link #look}, or if the directory can't be written
      */
     public static Survivor forceNewCluster(RaftSettings settings, RaftSettings next, PeerTls tls, DataKeys keys)
             throws RaftStartException, InterruptedException {

@@ -87,7 +87,7 @@ final class LocalRaftServer implements AutoCloseable {
                 .setStateMachine(machine)
                 .setProperties(properties)
                 .setParameters(parameters)
-                // The default fails where a folder exists; this one makes it where there is none.
+                // The default fails where a directory exists; this one makes it where there is none.
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
         try {

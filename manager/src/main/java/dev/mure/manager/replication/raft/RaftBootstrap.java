@@ -20,7 +20,7 @@ import org.apache.ratis.io.CorruptedFileException;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 
-/** The ways in which a member begins: in an empty folder, alone or to join others, and with what it had before. */
+/** The ways in which a member begins: in an empty directory, alone or to join others, and with what it had before. */
 public final class RaftBootstrap {
 
     private static final Duration FIRST_TERM_TIMEOUT = Duration.ofSeconds(30);
@@ -30,7 +30,7 @@ public final class RaftBootstrap {
     /**
      * Makes a cluster of one member. Returns when it leads.
      *
-     * @throws RaftStartException if the folder belongs to a cluster already, or the member can't start
+     * @throws RaftStartException if the directory belongs to a cluster already, or the member can't start
      */
     public static RaftMember initialise(RaftSettings settings, PeerTls tls, DataKeys keys, String clusterId,
             String nodeId) throws RaftStartException, InterruptedException {
@@ -42,7 +42,7 @@ public final class RaftBootstrap {
      * RaftMember#awaitAdmission} here). Returns when it listens.
      *
      * @param keys those of the cluster must be in it before it is admitted
-     * @throws RaftStartException if the folder belongs to a cluster already, or the member can't start
+     * @throws RaftStartException if the directory belongs to a cluster already, or the member can't start
      */
     public static RaftMember join(RaftSettings settings, PeerTls tls, DataKeys keys, String clusterId, UUID groupId,
             String nodeId) throws RaftStartException {
@@ -50,10 +50,10 @@ public final class RaftBootstrap {
     }
 
     /**
-     * Goes on with what is in the data folder. Returns when it listens; the state is that of the newest snapshot, and a moment later what this
+     * Goes on with what is in the data directory. Returns when it listens; the state is that of the newest snapshot, and a moment later what this
      * member had applied.
      *
-     * @throws RaftStartException if the folder belongs to no cluster, something in it is missing or damaged, or the member can't
+     * @throws RaftStartException if the directory belongs to no cluster, something in it is missing or damaged, or the member can't
      *         start
      */
     public static RaftMember restart(RaftSettings settings, PeerTls tls, DataKeys keys) throws RaftStartException {

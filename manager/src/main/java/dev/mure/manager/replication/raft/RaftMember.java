@@ -56,7 +56,7 @@ public final class RaftMember implements AutoCloseable {
     private static final int SILENT_ELECTIONS = 5;
     private static final Duration ADMISSION_POLL = Duration.ofMillis(20);
     private static final String REMOVED =
-            "the other managers removed this one: to come back it needs an empty data folder";
+            "the other managers removed this one: to come back it needs an empty data directory";
     private static final Duration OWN_END = Duration.ofSeconds(5);
 
     private final RaftIdentity identity;
@@ -209,7 +209,7 @@ public final class RaftMember implements AutoCloseable {
     /**
      * What this member has on disk.
      *
-     * @throws IOException if the folder can't be read
+     * @throws IOException if the directory can't be read
      */
     public DiskUsage diskUse() throws IOException {
         return DiskUsage.look(server.logDirectory(), directory.newest());

@@ -88,7 +88,7 @@ final class ReplicatedState extends BaseStateMachine {
     }
 
     private static final String WAY_OUT = "bring the file of data keys and the log back, or remove this node on another"
-            + " manager, empty its data folder and join as a new manager";
+            + " manager, empty its data directory and join as a new manager";
 
     private static final Logger log = LoggerFactory.getLogger(ReplicatedState.class);
     /** Shorter than the leader waits for the answer to a snapshot. */
@@ -103,7 +103,7 @@ final class ReplicatedState extends BaseStateMachine {
     private final FatalErrorSignal fate;
     private final TermIndex appliedBefore;
     private final Observer observer;
-    /** Held from the moment in which a snapshot takes the place of the folder until it is loaded. */
+    /** Held from the moment in which a snapshot takes the place of the directory until it is loaded. */
     private final Semaphore replacing = new Semaphore(1);
 
     /**
@@ -138,7 +138,7 @@ final class ReplicatedState extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
-    /** An incoming snapshot is about to take the place of the folder. On a thread of Ratis, while entries may be being applied. */
+    /** An incoming snapshot is about to take the place of the directory. On a thread of Ratis, while entries may be being applied. */
     @Override
     public void pause() {
         requireRoomInLog();
@@ -194,7 +194,7 @@ final class ReplicatedState extends BaseStateMachine {
         }
     }
 
-    /** On the applying thread, after the folder was replaced. */
+    /** On the applying thread, after the directory was replaced. */
     @Override
     public void reinitialize() throws IOException {
         try {
@@ -213,7 +213,7 @@ final class ReplicatedState extends BaseStateMachine {
         }
     }
 
-    /** Where Ratis puts what it receives, in a folder for each snapshot. */
+    /** Where Ratis puts what it receives, in a directory for each snapshot. */
     private Path arrivals() throws IOException {
         return groupDir().resolve("tmp");
     }

@@ -21,7 +21,7 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 
 /**
- * The folder of a member that is alone in a new Raft group and holds a state that was made elsewhere, as its first snapshot. Members
+ * The directory of a member that is alone in a new Raft group and holds a state that was made elsewhere, as its first snapshot. Members
  * of the group that the state is from can't talk to it, whatever addresses they know.
  */
 public final class RestoredMember {
@@ -32,11 +32,11 @@ public final class RestoredMember {
     private RestoredMember() {}
 
     /**
-     * Writes the folder; {@link RaftBootstrap#restart} opens it. The identity comes last, so that a folder that is only half written is
+     * Writes the directory; {@link RaftBootstrap#restart} opens it. The identity comes last, so that a directory that is only half written is
      * not taken for a member.
      *
-     * @param settings of the member; the folder must not belong to a cluster
-     * @param keys those of the folder
+     * @param settings of the member; the directory must not belong to a cluster
+     * @param keys those of the directory
      * @throws RaftStartException if it does, or if it can't be written
      */
     public static RaftIdentity write(RaftSettings settings, DataKeys keys, String clusterId, String nodeId,

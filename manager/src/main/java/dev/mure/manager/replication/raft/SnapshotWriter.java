@@ -144,7 +144,7 @@ final class SnapshotWriter implements AutoCloseable {
         }
     }
 
-    /** Breaks off what is being written; it is removed at the next start. Waits for that, so that the folder is free afterwards. */
+    /** Breaks off what is being written; it is removed at the next start. Waits for that, so that the directory is free afterwards. */
     @Override
     public void close() {
         thread.interrupt();

@@ -257,7 +257,7 @@ class FilesTest {
                         "secret: target \"/run/secrets/db\" is given twice"),
                 bad(spec -> spec.addSecrets(secret("db")).addConfigs(config("/run/secrets/db")),
                         "config: target \"/run/secrets/db\" is given twice"),
-                bad(spec -> spec.addConfigs(config("a")).addConfigs(config("/a/b")), "one would have to be a folder"),
+                bad(spec -> spec.addConfigs(config("a")).addConfigs(config("/a/b")), "one would have to be a directory"),
                 bad(spec -> spec.addConfigs(config("../a")), "config: target \"../a\" is not the path of a file"),
                 bad(spec -> spec.addConfigs(config("a/")), "config: target \"a/\" is not the path of a file"),
                 bad(spec -> spec.addConfigs(config("/run/secrets")), "is not the path of a file"),

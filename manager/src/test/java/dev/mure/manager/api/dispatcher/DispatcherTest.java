@@ -201,14 +201,14 @@ class DispatcherTest extends AgentSessions {
         }
     }
 
-    /** Somebody copied the data folder to a second machine. */
+    /** Somebody copied the data directory to a second machine. */
     @Test
     void refusesACopyAsLongAsTheFirstAgentIsThere() throws Exception {
         try (FakeAgent first = new FakeAgent(channel).hello("n1", "p1")) {
             first.welcomed();
             try (FakeAgent copy = new FakeAgent(channel).hello("n1", "p2")) {
                 assertThat(copy.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-                assertThat(copy.end().getDescription()).contains("at work on machine", "empty the folder");
+                assertThat(copy.end().getDescription()).contains("at work on machine", "empty the directory");
             }
             assertThat(session("n1").getId()).isEqualTo("s1");
             try (FakeAgent again = new FakeAgent(channel).hello("n1", "p1")) {

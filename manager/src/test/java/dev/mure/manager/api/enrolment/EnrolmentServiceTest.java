@@ -232,7 +232,7 @@ class EnrolmentServiceTest {
     void aNodeThatWasRemovedGetsNoCertificateAnyMore() throws Exception {
         join(N1, trust.token(NodeRole.WORKER));
         state.apply(Mutation.newBuilder().setRemoveNode(N1).build());
-        String why = "node " + N1 + " was removed from this cluster: to come back it needs an empty data folder";
+        String why = "node " + N1 + " was removed from this cluster: to come back it needs an empty data directory";
         assertThatThrownBy(() -> stub().issueCertificate(request(N1, "x"))).hasMessage("INVALID_ARGUMENT: " + why);
         assertThatThrownBy(() -> stub().issueCertificate(withoutToken(request(N1, "x"))))
                 .hasMessage("INVALID_ARGUMENT: " + why);
@@ -287,7 +287,7 @@ class EnrolmentServiceTest {
         });
     }
 
-    /** A request with a key that lies in a folder of that name. */
+    /** A request with a key that lies in a directory of that name. */
     private IssueCertificateRequest request(String nodeId, String directory) {
         ByteString[] csr = new ByteString[1];
         try {

@@ -275,7 +275,7 @@ class HttpApiServerTest extends HttpServerFixture {
                 HttpTimeouts.USUAL,
                 List.of())) {
             assertThatThrownBy(tooLong::start).isInstanceOf(IOException.class)
-                    .hasMessageContaining("choose a shorter data folder");
+                    .hasMessageContaining("choose a shorter data directory");
         }
     }
 }

@@ -228,7 +228,7 @@ class PlantedProblemsTest {
                         "starting container failed: exec: \"serve\": executable file not found in $PATH"),
                         ProblemKind.COMMAND_MISSING, "web.1", "starting container failed: exec: \"serve\"", "",
                         RUN + "--entrypoint COMMAND web"),
-                new Planted("a folder to mount is missing", failing(TaskState.TASK_STATE_REJECTED,
+                new Planted("a directory to mount is missing", failing(TaskState.TASK_STATE_REJECTED,
                         FailureKind.FAILURE_KIND_INFRASTRUCTURE,
                         "invalid mount config for type \"bind\": bind source path does not exist: /srv/web"),
                         ProblemKind.MOUNT_REFUSED, "web.1", "invalid mount config", "", "mkdir -p /srv/web"),

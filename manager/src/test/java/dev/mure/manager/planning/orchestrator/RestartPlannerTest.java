@@ -201,7 +201,7 @@ class RestartPlannerTest {
         assertThat(web.newest(1).getNodeId()).isEqualTo(node);
     }
 
-    /** A folder of one node, and a constraint that keeps the service there. */
+    /** A directory of one node, and a constraint that keeps the service there. */
     private static Scenario boundWithADirectory() {
         return Scenario.nodes(2).create("db:1", 0).update(spec -> {
             spec.getPlacementBuilder().addConstraints("node.id==n2");

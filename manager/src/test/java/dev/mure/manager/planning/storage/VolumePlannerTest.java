@@ -217,7 +217,7 @@ class VolumePlannerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, two tasks would write to its folder", "true, ''"})
+    @CsvSource({"false, two tasks would write to its directory", "true, ''"})
     void autoDoesNotRunTwoTasksOnOneDirectoryEither(boolean readOnly, String reason) {
         Scenario web = Scenario.nodes(1).create("db:1", 0).update(spec -> {
             spec.getContainerBuilder()

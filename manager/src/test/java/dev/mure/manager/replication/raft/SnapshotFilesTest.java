@@ -227,7 +227,7 @@ class SnapshotFilesTest {
         assertThat(dir.resolve("sm.tmp20260101")).doesNotExist();
     }
 
-    /** A folder that is open in a directory. */
+    /** A directory that is open in a directory. */
     static SnapshotDirectory opened(SnapshotDirectory directory, Path dir) throws Exception {
         directory.init(new Storage(dir.toFile()));
         return directory;
@@ -241,7 +241,7 @@ class SnapshotFilesTest {
         return state;
     }
 
-    /** Only the folders. */
+    /** Only the directories. */
     private record Storage(File root) implements RaftStorage {
         @Override
         public void initialize() {}

@@ -182,7 +182,7 @@ public final class TestCluster implements AutoCloseable {
         members.remove(member);
     }
 
-    /** Starts a stopped member again with what is in its folder. */
+    /** Starts a stopped member again with what is in its directory. */
     public RaftMember restart(RaftMember member) throws Exception {
         int at = members.indexOf(member);
         RaftMember again = RaftBootstrap.restart(used.get(at), environment(used.get(at)));

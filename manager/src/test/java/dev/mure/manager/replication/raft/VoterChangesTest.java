@@ -103,7 +103,7 @@ class VoterChangesTest {
             cluster.stop(alive);
             cluster.forget(alive);
             assertThat(alive.identity().retire(settings)).isDirectoryContaining("glob:**raft-identity");
-            assertThat(RaftIdentity.load(settings)).as("the folder belongs to no cluster").isEmpty();
+            assertThat(RaftIdentity.load(settings)).as("the directory belongs to no cluster").isEmpty();
             assertThat(cluster.commit("b", "beta")).isInstanceOf(CommitOutcome.Applied.class);
             assertThat(leader.removalObstacle(leader.peerId()))
                     .contains("attempting to demote the last manager of the swarm");

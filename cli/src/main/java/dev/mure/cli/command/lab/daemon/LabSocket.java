@@ -28,12 +28,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
-/** The way from commands to the process that keeps a lab: a socket in the lab's folder, which only its user may enter. */
+/** The way from commands to the process that keeps a lab: a socket in the lab's directory, which only its user may enter. */
 public record LabSocket(Path directory) {
     /** An order may have to wait for the lab's start. */
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
-    /** What the names of a lab's folders begin with. Each start has another, so what clears away the last one can't touch it. */
+    /** What the names of a lab's directories begin with. Each start has another, so what clears away the last one can't touch it. */
     static String prefix(String lab) {
         return "mure-lab-" + lab + ".";
     }

@@ -17,6 +17,6 @@ public interface LeaveActions {
     /** Makes another manager the leader, if this one leads. */
     void handOver() throws InterruptedException;
 
-    /** The process ends soon, after the answer had time to get out, and its folder belongs to no cluster any more. Does not block. */
+    /** The process ends soon, after the answer had time to get out, and its directory belongs to no cluster any more. Does not block. */
     void end();
 }

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Turns autolock on or off. On, there is a new data key too: those before lay in the managers' folders so that everybody could read them
- * who read the folder.
+ * Turns autolock on or off. On, there is a new data key too: those before lay in the managers' directories so that everybody could read them
+ * who read the directory.
  *
  * @param unlockKey for when it is turned on
  * @param dataKey for when it is turned on

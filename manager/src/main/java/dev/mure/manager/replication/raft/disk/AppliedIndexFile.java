@@ -87,7 +87,7 @@ public final class AppliedIndexFile implements AutoCloseable {
         return bytes.putInt(checksum(bytes.array(), peerId)).array();
     }
 
-    /** With the peer id, so that the mark of a former member in the same folder is none. */
+    /** With the peer id, so that the mark of a former member in the same directory is none. */
     private static int checksum(byte[] bytes, String peerId) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, 2 * Long.BYTES);

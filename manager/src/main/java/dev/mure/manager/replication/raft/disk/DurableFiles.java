@@ -32,7 +32,7 @@ public final class DurableFiles {
         }
     }
 
-    /** Forces a file, or the names in a folder, to disk. */
+    /** Forces a file, or the names in a directory, to disk. */
     public static void force(Path path) throws IOException {
         StandardOpenOption mode = Files.isDirectory(path) ? StandardOpenOption.READ : StandardOpenOption.WRITE;
         try (FileChannel channel = FileChannel.open(path, mode)) {
@@ -40,7 +40,7 @@ public final class DurableFiles {
         }
     }
 
-    /** Forces everything below a folder to disk. */
+    /** Forces everything below a directory to disk. */
     public static void forceTree(Path directory) throws IOException {
         for (Path path : tree(directory)) {
             force(path);
@@ -53,7 +53,7 @@ public final class DurableFiles {
         }
     }
 
-    /** The folder and what is below it, the deepest first; nothing if it is not there. */
+    /** The directory and what is below it, the deepest first; nothing if it is not there. */
     private static List<Path> tree(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             return List.of();
@@ -63,7 +63,7 @@ public final class DurableFiles {
         }
     }
 
-    /** The entries of a folder by name; none if it is not there. */
+    /** The entries of a directory by name; none if it is not there. */
     public static List<Path> list(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();

@@ -26,7 +26,7 @@ public final class LogCheck {
     private final TermIndex applied;
 
     /**
-     * @param current folder of the log
+     * @param current directory of the log
      * @param snapshot index of the newest snapshot, -1 without one
      * @param applied what this member is known to have had on its disk and applied
      */

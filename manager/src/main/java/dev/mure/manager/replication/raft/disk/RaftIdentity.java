@@ -14,7 +14,7 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * Who this member is, for as long as its data folder lives. A folder that was wiped makes a new member with a new peer id: one that
+ * Who this member is, for as long as its data directory lives. A directory that was wiped makes a new member with a new peer id: one that
  * forgot its votes must not come back under the old one.
  *
  * @param clusterId the cluster
@@ -34,7 +34,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     }
 
     /**
-     * The identity in a data folder; empty if the folder belongs to no cluster yet.
+     * The identity in a data directory; empty if the directory belongs to no cluster yet.
      *
      * @throws RaftStartException if it can't be read, or if identity and log are not both there
      */
@@ -58,13 +58,13 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
         }
     }
 
-    /** Whether a data folder belongs to a member. Only looks. */
+    /** Whether a data directory belongs to a member. Only looks. */
     public static boolean isIn(Path dataDir) {
         return Files.exists(dataDir.resolve(FILE));
     }
 
     /**
-     * HOST:PORT at which the others know the member in a data folder; empty if there is none, or none that was admitted. Only reads, so
+     * HOST:PORT at which the others know the member in a data directory; empty if there is none, or none that was admitted. Only reads, so
      * that it can be asked while a manager runs there.
      *
      * @throws RaftStartException if its identity can't be read
@@ -119,7 +119,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     }
 
     /**
-     * Makes the folder one that belongs to no cluster, after the member was closed: what it held is kept beside under another name,
+     * Makes the directory one that belongs to no cluster, after the member was closed: what it held is kept beside under another name,
      * for whoever needs it.
      *
      * @return where it is kept

@@ -6,7 +6,7 @@ import java.time.Duration;
 /**
  * How a member is set up.
  *
- * @param dataDir the manager's data folder; the member keeps {@code raft/} and {@code raft-identity} in it
+ * @param dataDir the manager's data directory; the member keeps {@code raft/} and {@code raft-identity} in it
  * @param bindHost address to listen on; empty for all
  * @param port port to listen on
  * @param advertisedAddress {@code HOST:PORT} under which the other members reach this one; can't change while it is a member
@@ -20,7 +20,7 @@ public record RaftSettings(Path dataDir, String bindHost, int port, String adver
         Duration electionTimeoutMin,
         Duration electionTimeoutMax, Duration commitTimeout, SnapshotPolicy snapshots) {
 
-    /** In the data folder. */
+    /** In the data directory. */
     static final String RAFT_DIR = "raft";
 
     public RaftSettings {

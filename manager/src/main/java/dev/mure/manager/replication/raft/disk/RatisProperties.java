@@ -43,7 +43,7 @@ public final class RatisProperties {
         return properties;
     }
 
-    /** The defaults lie under the system's temporary folder. */
+    /** The defaults lie under the system's temporary directory. */
     private static void storage(RaftSettings settings, RaftProperties properties) {
         RaftServerConfigKeys.setStorageDir(properties, List.of(settings.raftDir().toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(properties, settings.dataDir().resolve("raft-removed").toFile());

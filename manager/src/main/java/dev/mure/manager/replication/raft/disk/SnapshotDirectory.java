@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The snapshots on disk: {@code sm/snapshot.TERM_INDEX}, each with its {@code .md5}. A snapshot is written first and only later
- * adopted, on the applying thread; Ratis sees adopted ones alone. Nothing else may lie in that folder: when another member's
- * snapshot comes in, Ratis replaces the folder as a whole.
+ * adopted, on the applying thread; Ratis sees adopted ones alone. Nothing else may lie in that directory: when another member's
+ * snapshot comes in, Ratis replaces the directory as a whole.
  */
 public final class SnapshotDirectory implements StateMachineStorage {
 
@@ -45,12 +45,12 @@ public final class SnapshotDirectory implements StateMachineStorage {
     private volatile @Nullable Path directory;
     private volatile @Nullable SingleFileSnapshotInfo adopted;
 
-    /** Raised when the folder is about to be replaced: what is being written for the old one is not published. */
+    /** Raised when the directory is about to be replaced: what is being written for the old one is not published. */
     private int generation;
     private @Nullable SingleFileSnapshotInfo written;
 
     /**
-     * A folder that is not open yet.
+     * A directory that is not open yet.
      *
      * @param retained files that stay
      * @param keys with which snapshots are written and read
@@ -104,7 +104,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
     /**
      * Writes a snapshot. It counts once it is adopted.
      *
-     * @return whether it was published: not if the folder was replaced meanwhile
+     * @return whether it was published: not if the directory was replaced meanwhile
      */
     public boolean write(ClusterState state, TermIndex position) throws IOException {
         int begun = generation();
@@ -135,7 +135,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return generation;
     }
 
-    /** The folder is about to be replaced. Waits for a publication that is under way. */
+    /** The directory is about to be replaced. Waits for a publication that is under way. */
     public synchronized void suspend() {
         generation++;
     }
@@ -207,9 +207,9 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /**
-     * Where the snapshot ends that has arrived whole, and is to take the place of this folder. Removes those of which only a part ever came.
+     * Where the snapshot ends that has arrived whole, and is to take the place of this directory. Removes those of which only a part ever came.
      *
-     * @param arrivals a folder with one for each snapshot that the leader began to send
+     * @param arrivals a directory with one for each snapshot that the leader began to send
      */
     public static Optional<TermIndex> arrived(Path arrivals) throws IOException {
         Optional<TermIndex> whole = Optional.empty();

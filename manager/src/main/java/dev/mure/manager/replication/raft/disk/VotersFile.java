@@ -131,7 +131,7 @@ public final class VotersFile {
         }
     }
 
-    /** With the peer id, so that the file of a former member in the same folder is none. */
+    /** With the peer id, so that the file of a former member in the same directory is none. */
     private static int checksum(byte[] entry, String peerId) {
         CRC32C crc = new CRC32C();
         crc.update(entry);

@@ -38,7 +38,7 @@ public final class PreviousBuild {
                 if (!Files.exists(tree)) {
                     run(List.of("git", "worktree", "add", "--detach", tree.toString(), commit));
                 }
-                run(List.of("mvn", "-B", "-q", "-Dmaven.test.skip=true", "-f", tree.resolve("pom.xml").toString(),
+                run(List.of("mvn", "-B", "-q", "-Dmaven.test.skip=true", "-Derror.prone=-g", "-f", tree.resolve("pom.xml").toString(),
                         "-pl", "cli",
                         "-am", "package"));
                 Files.createFile(complete);

@@ -14,20 +14,34 @@
   <description>What is released: the distribution, and beside it what programs need.</description>
 
   <dependencies>
-    <!-- Built before this module, which takes what they made. -->
+    <!-- Everything that is shipped: the notices and the bill of materials are generated from these. -->
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-cli</artifactId>
       <version>${project.version}</version>
-      <type>pom</type>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-manager</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-agent</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <!-- These two are repackaged inside our jars. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+      <version>${picocli.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.mvnpm</groupId>
+      <artifactId>htm</artifactId>
+      <version>${htm.version}</version>
+    </dependency>
+    <!-- Only for the build order. -->
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-testkit</artifactId>
@@ -43,8 +57,95 @@
     </dependency>
   </dependencies>
 
+  <profiles>
+    <profile>
+      <id>packages</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>bill-of-materials</id>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <projectType>application</projectType>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <outputFormat>json</outputFormat>
+                  <skipNotDeployed>false</skipNotDeployed>
+                  <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>third-party</id>
+            <goals>
+              <goal>add-third-party</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <acceptPomPackaging>true</acceptPomPackaging>
+              <excludedScopes>test,provided</excludedScopes>
+              <excludedGroups>dev\.mure</excludedGroups>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <force>true</force>
+              <sortArtifactByName>true</sortArtifactByName>
+              <failOnMissing>true</failOnMissing>
+              <failOnBlacklist>true</failOnBlacklist>
+              <!-- Before adding one, read it. If the library's jar lacks the text, put that into src/main/licenses. -->
+              <includedLicenses>Apache-2.0|BSD-3-Clause|EPL-2.0|MIT</includedLicenses>
+              <licenseMerges>
+                <licenseMerge>Apache-2.0|Apache 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0|Apache Software License - Version 2.0</licenseMerge>
+                <licenseMerge>BSD-3-Clause|Go License</licenseMerge>
+                <licenseMerge>MIT|MIT license|The MIT License|Bouncy Castle Licence</licenseMerge>
+              </licenseMerges>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>classpath</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>license-files</id>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <excludeGroupIds>dev.mure</excludeGroupIds>
+              <includes>**/LICENSE*,**/NOTICE*,**/license*/**,**/AL2.0</includes>
+              <excludes>**/*.class</excludes>
+              <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+              <stripVersion>true</stripVersion>
+              <stripType>true</stripType>
+              <overWriteReleases>true</overWriteReleases>
+              <outputDirectory>${project.build.directory}/license-files</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>

@@ -66,6 +66,14 @@
     <checksum algorithm="SHA-1" fileext=".sha1">
       <fileset dir="${out}/maven" />
     </checksum>
+    <concat destfile="${out}/licenses/THIRD-PARTY.txt" encoding="UTF-8">
+      <file file="${basedir}/src/main/third-party-header.txt" />
+      <file file="${project.build.directory}/THIRD-PARTY.txt" />
+    </concat>
+    <copy todir="${out}/licenses" includeEmptyDirs="false">
+      <fileset dir="${basedir}/src/main/licenses" />
+      <fileset dir="${project.build.directory}/license-files" />
+    </copy>
     <copy todir="${out}/proto">
       <fileset dir="${basedir}/../proto/src/main/protobuf" />
     </copy>

@@ -8,6 +8,7 @@
     <copy todir="${home}" preservelastmodified="true">
       <fileset dir="${distribution}" excludes="lib/*.aot,sources" />
       <fileset dir="${basedir}/src/main" includes="bin/*" />
+      <fileset dir="${basedir}/../archive/target/for-programs" includes="licenses/**" />
     </copy>
     <chmod dir="${home}/bin" includes="*" perm="755" />
 
@@ -38,7 +39,7 @@
     <exec executable="${home}/bin/mure" failonerror="true">
       <arg value="aot-cache" />
     </exec>
-    <fail message="mure aot-cache says above why it made no caches for the packages: try again on a machine that is less busy">
+    <fail message="mure aot-cache says above why it made no caches for the packages">
       <condition>
         <not>
           <resourcecount count="3">

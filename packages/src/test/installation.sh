@@ -72,7 +72,7 @@ rpm() {
     command rpm --root "$there" --nodeps --install "$rpm"
     grep '^mure:' "$there/etc/passwd"
     "$there/usr/bin/mure" --version
-    ls "$there/usr/share/man/man1/mure-manager.1" "$there/usr/share/doc/mure/on-call.md"
+    ls "$there/usr/share/man/man1/mure-manager.1" "$there/usr/share/doc/mure/on-call.md" "$there/usr/lib/mure/licenses/THIRD-PARTY.txt"
     command rpm --root "$there" --erase mure
     [ "$before" = "$(files)" ] || fail 'the .rpm left something behind'
     rm -r "$there"
@@ -82,6 +82,7 @@ manual() {
     [ "$older" = "$deb" ] || return 0
     on 1 'mure help on-call | grep "^MOST MANAGERS ARE GONE"
         mure help topics
+        grep ratis-server /usr/lib/mure/licenses/THIRD-PARTY.txt
         grep -l "election" /usr/share/man/man1/mure-manager.1 /usr/share/doc/mure/reference/manager.md /usr/share/bash-completion/completions/mure |
             wc -l | grep -x 3'
 }

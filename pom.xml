@@ -62,12 +62,13 @@
     <!-- Half of the compiler's time. Who only wants to run it says -Derror.prone=-g instead. -->
     <error.prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:RemoveUnusedImports:ERROR -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -Xep:RequireExplicitNullMarking:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:AssertsEnabled=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</error.prone>
 
-    <!-- Tests. Each build leaves out the group long, which .ci/run runs afterwards, and on-request. To run one of those by its name:
-         -DexcludedGroups=, to run a whole group: -Dgroups=on-request -DexcludedGroups=
-         Properties given to Maven reach the tests: -Dmure.docker=required (fail where no container engine can be had, instead
-         of skipping), -Dtest.seed=4711 (replay a generated test).
-         Container engines are started from the `dockerd` that comes first in the PATH. -->
-    <excludedGroups>long | on-request</excludedGroups>
+    <!-- Test groups that a plain build leaves out:
+           ci                      in every run of .ci/run
+           long-1, long-2, long-3  one of them in each run of .ci/run, chosen by the commit; keep their times about equal
+           benchmark               print measurements, and run only by hand
+         To run such a test by name, add -DexcludedGroups=. Properties given to Maven reach the tests: -Dmure.docker=required fails
+         instead of skipping where there is no container engine. Engines are started from the first `dockerd` in the PATH. -->
+    <excludedGroups>ci | long-1 | long-2 | long-3 | benchmark</excludedGroups>
     <!-- Most test JVMs end before the second compiler pays off. -->
     <first.compiler.only>-XX:TieredStopAtLevel=1</first.compiler.only>
     <test.jvm.flags>${first.compiler.only} -XX:+UseSerialGC -XX:-CreateCoredumpOnCrash -XX:ErrorFile=/dev/stderr
@@ -502,6 +503,45 @@
               </configuration>
             </execution>
           </executions>
+        </plugin>
+        <plugin>
+          <!-- In the libraries: fails the build if a public signature of the last release is gone or changed. -->
+          <groupId>com.github.siom79.japicmp</groupId>
+          <artifactId>japicmp-maven-plugin</artifactId>
+          <version>0.24.2</version>
+          <executions>
+            <execution>
+              <id>compatibility</id>
+              <goals>
+                <goal>cmp</goal>
+              </goals>
+              <phase>verify</phase>
+              <configuration>
+                <oldVersion>
+                  <file>
+                    <path>${project.basedir}/src/baseline/${project.artifactId}.jar</path>
+                  </file>
+                </oldVersion>
+                <skipHtmlReport>true</skipHtmlReport>
+                <skipXmlReport>true</skipXmlReport>
+                <parameter>
+                  <onlyModified>true</onlyModified>
+                  <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                  <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+                </parameter>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>2.7.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.1</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>

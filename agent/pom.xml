@@ -129,6 +129,39 @@
     </dependency>
   </dependencies>
 
+  <profiles>
+    <profile>
+      <!-- Repeats the network tests on a newer engine: from version 28 on, engines filter traffic that older ones let through. -->
+      <id>newer-engine</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>newer-engine</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <test>NodeNetworksTest,ContainerNetworksTest</test>
+                  <systemPropertyVariables>
+                    <mure.docker.api>1.48</mure.docker.api>
+                  </systemPropertyVariables>
+                  <excludedGroups>benchmark</excludedGroups>
+                  <reportsDirectory>${project.build.directory}/newer-engine-reports</reportsDirectory>
+                  <environmentVariables>
+                    <PATH>${maven.multiModuleProjectDirectory}/integration-tests/newer-engine:${env.PATH}</PATH>
+                  </environmentVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+
   <build>
     <plugins>
       <plugin>

@@ -114,6 +114,81 @@
     </dependency>
   </dependencies>
 
+  <profiles>
+    <profile>
+      <!-- Builds the packages before the tests instead of during them, which would slow both. -->
+      <id>packages</id>
+      <dependencies>
+        <dependency>
+          <groupId>dev.mure</groupId>
+          <artifactId>mure-packages</artifactId>
+          <version>${project.version}</version>
+          <type>pom</type>
+          <scope>provided</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Repeats the network tests on a newer engine: from version 28 on, engines filter traffic that older ones let through.
+           The socket proxy also runs on the containerd image store, which cancels requests that the classic store completes. -->
+      <id>newer-engine</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>newer-engine</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <test>NetworksIT,ContainerNamesIT,DockerTutorialIT</test>
+                  <summaryFile>${project.build.directory}/newer-engine-reports/failsafe-summary.xml</summaryFile>
+                  <systemPropertyVariables>
+                    <mure.docker.api>1.48</mure.docker.api>
+                  </systemPropertyVariables>
+                  <excludedGroups>benchmark</excludedGroups>
+                  <reportsDirectory>${project.build.directory}/newer-engine-reports</reportsDirectory>
+                  <environmentVariables>
+                    <PATH>${maven.multiModuleProjectDirectory}/integration-tests/newer-engine:${env.PATH}</PATH>
+                  </environmentVariables>
+                </configuration>
+              </execution>
+              <execution>
+                <id>containerd-store</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <test>DockerSocketIT,DockerNetworksIT</test>
+                  <summaryFile>${project.build.directory}/containerd-store-reports/failsafe-summary.xml</summaryFile>
+                  <systemPropertyVariables>
+                    <mure.docker.api>1.48</mure.docker.api>
+                    <mure.docker.store>containerd</mure.docker.store>
+                  </systemPropertyVariables>
+                  <excludedGroups>benchmark</excludedGroups>
+                  <reportsDirectory>${project.build.directory}/containerd-store-reports</reportsDirectory>
+                  <environmentVariables>
+                    <PATH>${maven.multiModuleProjectDirectory}/integration-tests/newer-engine:${env.PATH}</PATH>
+                  </environmentVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+
   <build>
     <plugins>
       <plugin>

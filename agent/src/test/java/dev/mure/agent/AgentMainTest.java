@@ -39,6 +39,7 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The command line, and the agent as a process of its own. */
 @Order(1)
 @Timeout(300)
+@Tag("ci")
 class AgentMainTest {
 
     private static final Duration SOON = Duration.ofSeconds(60);

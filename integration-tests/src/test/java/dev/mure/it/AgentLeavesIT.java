@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Nodes leave with {@code mure swarm leave}, said on the node itself. */
-@Tag("long")
+@Tag("long-2")
 class AgentLeavesIT {
 
     @RegisterExtension

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Managers that must be unlocked after a start. */
-@Tag("long")
+@Tag("long-1")
 class AutolockIT {
 
     @RegisterExtension

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** All managers are gone for good, with their directories: a backup brings the cluster back, and what ran goes on running. */
-@Tag("long")
+@Tag("long-2")
 class BackupIT {
 
     private static final int FAILURE = 1;

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What is wrong is told in one line that says what and where, with a non-zero exit code; nothing changes. */
-@Tag("long")
+@Tag("long-1")
 class BadInputIT {
 
     private static final int FAILURE = 1;

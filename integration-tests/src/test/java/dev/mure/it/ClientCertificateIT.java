@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Operators on other machines: over TLS to real managers, one of which does not lead and passes their calls on. */
-@Tag("long")
+@Tag("long-1")
 class ClientCertificateIT {
 
     private static final int FAILURE = 1;

@@ -28,10 +28,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Libraries with which programs talk to Docker, at a manager that does not lead. */
+@Tag("long-1")
 class ClientLibrariesIT {
 
     /** Of what npm gives out. */

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A database with its data in a volume, on one of two nodes with an engine each. It never loses a key that it confirmed. */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engines")
-@Tag("long")
+@Tag("long-2")
 class DatabaseIT {
 
     private static final String SOCKET = "socket";

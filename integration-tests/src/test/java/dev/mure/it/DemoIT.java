@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** {@code mure demo} tells its story, and leaves nothing behind however it ends. */
-@Tag("long")
+@Tag("long-1")
 @Isolated("it shows a cluster on a machine that does nothing else")
 class DemoIT {
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The docker command, as people type it, at a manager of Mure. */
+@Tag("long-3")
 class DockerClientIT {
 
     @RegisterExtension
@@ -69,7 +70,6 @@ class DockerClientIT {
     }
 
     @Test
-    @Tag("long")
     void saysThatItsOwnManagerDiedWhileTheUpdateGoesOn() {
         ManagerNode leader = SHARED.get().awaitLeader();
         MureCli docker = at(leader);
@@ -88,7 +88,6 @@ class DockerClientIT {
     }
 
     @Test
-    @Tag("long")
     void theNewestClientDeploysUpdatesAndRemovesAStack() {
         String newest = ThirdParty.program("docker") + " ";
         MureCli docker = docker();
@@ -106,7 +105,6 @@ class DockerClientIT {
     }
 
     @Test
-    @Tag("long")
     void waitsForMoreReplicasThoughAnEarlierUpdateIsComplete() {
         MureCli docker = docker();
         ObservedService grown = new ObservedService(SHARED.get(), "grown");

@@ -16,11 +16,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The docker command at the socket of a node: its engine with the swarm in it. */
+@Tag("long-3")
 class DockerSocketIT {
 
     private static final String MOUNT = "type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock";

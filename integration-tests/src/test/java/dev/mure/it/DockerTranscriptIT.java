@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What a swarm of Docker answered to the docker command, Mure answers too: with three managers and two workers as there, each on a host of its own
  * with an engine. The transcript comes last, for it changes the cluster.
  */
-@Tag("long")
+@Tag("long-3")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DockerTranscriptIT {
 

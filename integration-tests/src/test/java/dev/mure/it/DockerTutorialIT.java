@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The tutorial with real containers. After each step the engine holds what the state says. */
-@Tag("long")
+@Tag("ci")
 class DockerTutorialIT {
 
     @RegisterExtension

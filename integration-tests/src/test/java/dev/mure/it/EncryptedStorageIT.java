@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What must be secret lies in no file of a manager and in no log, whatever happens to the managers. */
-@Tag("long")
+@Tag("long-3")
 class EncryptedStorageIT {
 
     @RegisterExtension

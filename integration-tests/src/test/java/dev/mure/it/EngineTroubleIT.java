@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Two nodes with an engine each: that of {@code a1} dies, that of {@code a2} has a kernel that can't limit anything. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engine")
-@Tag("long")
+@Tag("long-3")
 class EngineTroubleIT {
 
     private static final String IMAGE = "redis:3.0.6";

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a user is told of troubles that are really there: the words come all the way from agents and managers. */
-@Tag("long")
+@Tag("long-1")
 class ExplainIT {
 
     private static final String IMAGE = "redis:3.0.6";

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a new user does, on machines of their own: what is printed is copied as it is. */
-@Tag("long")
+@Tag("long-1")
 class FirstStepsIT {
 
     private final List<MureProcess> running = new ArrayList<>();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Images for another architecture and images with volumes, in a real registry and loaded by hand. */
-@Tag("long")
+@Tag("long-3")
 class ImageChecksIT {
 
     /** No emulator handles it, so the test also passes on a machine that has some. */

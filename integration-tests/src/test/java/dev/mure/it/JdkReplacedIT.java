@@ -12,11 +12,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** An upgrade exchanges files of the JDK with which an agent runs. */
 @Timeout(300)
+@Tag("long-1")
 class JdkReplacedIT {
 
     private static final Path LAUNCHER = Distribution.ofThisBuild().launcher();

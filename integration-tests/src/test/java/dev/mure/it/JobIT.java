@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Whatever happens while a job runs, all its runs get done, each once, and never more at a time than asked for. */
+@Tag("long-1")
 class JobIT {
 
     private static final int COMPLETIONS = 5;
@@ -47,7 +48,6 @@ class JobIT {
     }
 
     @Test
-    @Tag("long")
     void finishesOnADrainedNodeAndIsNotRepeatedByANewPlacement() {
         LocalCluster cluster = SHARED.get();
         MureCli mure = cluster.cli();

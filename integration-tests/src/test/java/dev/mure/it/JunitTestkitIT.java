@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The first test of docs/fault-testing.md as it stands there, in a project that has nothing of Mure but the archive's Maven directory. */
-@Tag("long")
+@Tag("long-2")
 class JunitTestkitIT {
 
     private static final String FAILING = """

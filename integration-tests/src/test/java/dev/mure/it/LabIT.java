@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code mure lab} as people type it. */
-@Tag("long")
+@Tag("long-3")
 class LabIT {
 
     private static final Duration LIMIT = Duration.ofMinutes(6);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A manager is started as it was before its last start, and as most of its log has it. The port stands for the version too. */
-@Tag("long")
+@Tag("long-3")
 class ManagerMovedBackIT {
 
     /** So many that it is still applying them when it looks how it is listed. */

@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Managers are killed, all of them at once too, and come back with all that they knew. */
+@Tag("ci")
 class ManagersKilledIT {
 
     private static final int REPLICAS = 3;

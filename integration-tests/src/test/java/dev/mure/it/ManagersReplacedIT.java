@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Managers die for good and are replaced, or leave. */
-@Tag("long")
+@Tag("long-3")
 class ManagersReplacedIT {
 
     private static final int FAILURE = 1;

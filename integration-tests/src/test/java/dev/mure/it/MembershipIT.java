@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** How managers come into a cluster. */
-@Tag("long")
+@Tag("long-3")
 class MembershipIT {
 
     @RegisterExtension

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The library for programs, at ports and at sockets. */
-@Tag("long")
+@Tag("long-2")
 class MureClientIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);

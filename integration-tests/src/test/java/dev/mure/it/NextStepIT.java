@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What 'explain' advises is typed as it stands, in the state that it is for. Then all is as wanted. */
-@Tag("long")
+@Tag("long-2")
 class NextStepIT {
 
     private static final String QUICK = "mure service create --detach --restart-delay 0s --update-monitor 1s ";

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A service whose image only a registry with a password has. */
-@Tag("long")
+@Tag("long-3")
 class PrivateImageIT {
 
     private static final int REPLICAS = 3;

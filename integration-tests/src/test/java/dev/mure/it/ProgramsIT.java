@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The programs of docs/clients.md as they stand there. Each talks to the leader, which is killed in the middle of the update. */
-@Tag("long")
+@Tag("long-1")
 class ProgramsIT {
 
     private static final String PAGE = "clients.md";

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The unmodified OpenTofu and Ansible find their work done when they run again. */
-@Tag("long")
+@Tag("long-2")
 class ProvisioningToolsIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("m1");

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two of three managers are dead or stand still: the third one says so at once, and tells what it knows on request. */
-@Tag("long")
+@Tag("long-2")
 class QuorumLostIT {
 
     private static final int UNREACHABLE = 3;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Two of three managers are gone for good: a new cluster is made of the third one, and no container stops. */
-@Tag("long")
+@Tag("long-2")
 class RecoverIT {
 
     private static final int FAILURE = 1;

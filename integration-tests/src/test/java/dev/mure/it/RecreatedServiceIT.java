@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A service is removed and created again at once, while its task takes its time to stop. */
-@Tag("long")
+@Tag("long-3")
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "mounts a directory of the test")
 class RecreatedServiceIT {
 

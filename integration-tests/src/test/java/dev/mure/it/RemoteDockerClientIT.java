@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The docker command on another machine: over TLS, with what {@code mure swarm client-certificate --docker} gave and said. */
-@Tag("long")
+@Tag("long-2")
 class RemoteDockerClientIT {
 
     private static final String ANOTHER_NAME = "manager1.example.org";

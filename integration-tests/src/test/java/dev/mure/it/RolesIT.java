@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Workers become managers and managers workers, while services run on them. */
-@Tag("long")
+@Tag("long-3")
 class RolesIT {
 
     private static final int FAILURE = 1;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * can be had, else processes.
  */
 @Order(1)
-@Tag("long")
+@Tag("long-1")
 class RolloutControlIT {
 
     private static final String OLD = "redis:3.0.6";

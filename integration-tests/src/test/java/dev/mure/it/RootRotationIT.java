@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The cluster's root certificate is replaced under load, while an agent is dead, and the leader dies in the middle of it. */
-@Tag("long")
+@Tag("long-3")
 class RootRotationIT {
 
     private static final int REPLICAS = 3;

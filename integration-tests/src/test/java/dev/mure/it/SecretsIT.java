@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A secret that changes while the leader is killed, and where it can be read: in its containers and nowhere else. */
-@Tag("long")
+@Tag("long-1")
 class SecretsIT {
 
     private static final String PLANTED = "planted-7f3a-";

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Stack files of the kinds that people have, deployed by the docker command, and a migration deployed by ours. */
-@Tag("long")
+@Tag("long-1")
 class StackFilesIT {
 
     private static final Path FILES = Path.of("src/test/resources/stacks").toAbsolutePath();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The manager of a worker is started again, with options that are of no use any more. */
-@Tag("long")
+@Tag("long-2")
 class StandbyIT {
 
     @AutoClose

@@ -21,10 +21,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What people see and do in running tasks while managers, agents and clients are killed. */
+@Tag("long-2")
 class TaskStreamsIT {
 
     private static final Duration LIMIT = Duration.ofMinutes(1);

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who is let into a cluster, and what those are told who are not. */
-@Tag("long")
+@Tag("long-3")
 class TrustIT {
 
     private static final int WRONG_USAGE = 125;

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** With WireGuard, container engines and packet filters of three hosts. */
 @Order(1)
-@Tag("long")
+@Tag("long-2")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class NodeNetworksTest {
 

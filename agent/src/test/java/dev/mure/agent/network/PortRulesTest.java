@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** On a host of its own, with a container engine and the packet filter. */
-@Tag("long")
+@Tag("long-2")
 class PortRulesTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);

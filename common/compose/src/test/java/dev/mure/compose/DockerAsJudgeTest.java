@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Docker's own client, where there is one of 23 or newer, says what the files mean. */
-@Tag("long")
+@Tag("long-1")
 class DockerAsJudgeTest {
     private static final Optional<Path> CLIENT = Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
             .map(directory -> Path.of(directory, "docker")).filter(Files::isExecutable).findFirst();

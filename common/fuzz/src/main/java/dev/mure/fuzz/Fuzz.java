@@ -9,10 +9,10 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Gives a parser good inputs that were spoilt at random. It may take them or refuse them with an exception that it declares; anything
- * else, and taking long, is a failure that names seed and run, by which it comes again.
+ * Feeds a parser valid inputs with random mutations. The parser may accept an input or reject it with a declared exception. Any other
+ * exception, and a slow run, fails with the command that repeats it.
  *
- * <p>{@code -Dmure.fuzz.runs=N} makes more of them than the few of each build, as {@code .ci/run} does, {@code -Dmure.fuzz.seed=N} others.
+ * <p>{@code -Dmure.fuzz.runs=N} sets the number of inputs, and {@code -Dmure.seed=N} selects other ones.
  */
 public final class Fuzz {
 
@@ -22,7 +22,7 @@ public final class Fuzz {
     }
 
     private static final int RUNS = Integer.getInteger("mure.fuzz.runs", 200);
-    private static final long SEED = Long.getLong("mure.fuzz.seed", 1);
+    private static final long SEED = Long.getLong("mure.seed", 1);
     /** For one input, on a machine that is busy. */
     private static final Duration LONG = Duration.ofSeconds(5);
     private static final int SHOWN = 2_000;
@@ -89,13 +89,17 @@ public final class Fuzz {
             parser.parse(input);
         } catch (Throwable e) {
             if (refusals.stream().noneMatch(refusal -> refusal.isInstance(e))) {
-                throw new AssertionError("seed " + SEED + ", run " + run + ": " + e + " for " + shown(input), e);
+                throw new AssertionError(describe(run) + ": " + e + " for " + shown(input), e);
             }
         }
         Duration took = Duration.ofNanos(System.nanoTime() - began);
         if (took.compareTo(LONG) > 0) {
-            throw new AssertionError("seed " + SEED + ", run " + run + ": took " + took + " for " + shown(input));
+            throw new AssertionError(describe(run) + ": took " + took + " for " + shown(input));
         }
+    }
+
+    private static String describe(int run) {
+        return "run " + run + " of 'mvn test -Dgroups=random -Dmure.seed=" + SEED + " -Dmure.fuzz.runs=" + RUNS + "'";
     }
 
     private static String shown(Object input) {

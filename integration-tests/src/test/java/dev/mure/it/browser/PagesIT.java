@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A person at the pages of a real cluster, and the API as the witness of what they show and do. */
-@Tag("long")
+@Tag("long-1")
 class PagesIT {
 
     private static final String SERVES = """

@@ -1,5 +1,7 @@
 package dev.mure.it.cluster;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.mure.lab.Distribution;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,63 +11,55 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A build that users had before. Made in a worktree of its own under
- * {@code target/previous} and kept there.
- */
+/** An earlier release, built from the git history and cached in {@code target/previous}. */
 public final class PreviousBuild {
 
-    private static final long LIMIT_MINUTES = 15;
+    private static final long TIMEOUT_MINUTES = 15;
 
     private PreviousBuild() {}
 
-    /** Those that the file {@code previous-builds} names, or the one of the system property {@code mure.previous}. */
+    /** Returns the releases in the file {@code previous-builds}, oldest first. */
     public static List<String> commits() throws IOException {
-        String asked = System.getProperty("mure.previous", "");
-        return asked.isEmpty() ? Files.readAllLines(Path.of("previous-builds")) : List.of(asked);
+        return Files.readAllLines(Path.of("previous-builds"));
     }
 
-    /** Its distribution; built if it is not there, which takes a minute or two and needs git and Maven. */
+    /** Returns a commit's distribution, and builds it first if necessary. Skips the test in a checkout without that commit. */
     public static Distribution distribution(String commit) {
         try {
             Path home = Path.of("target", "previous", commit).toAbsolutePath().normalize();
             Path tree = home.resolve("tree");
-            Path built = tree.resolve("cli/target/mure");
             Path complete = home.resolve("complete");
             if (!Files.exists(complete)) {
-                Files.createDirectories(home);
-                run(List.of("git", "worktree", "prune"));
-                if (!Files.exists(tree)) {
-                    run(List.of("git", "worktree", "add", "--detach", tree.toString(), commit));
+                Files.createDirectories(tree);
+                Path log = home.resolve("build.log");
+                String sources = home.resolve("sources.tar").toString();
+                assumeTrue(run(log, "git", "-C", "..", "archive", "--output", sources, commit),
+                        "this checkout lacks the commit " + commit + ": run 'git fetch --unshallow'");
+                if (!run(log, "tar", "-xf", sources, "-C", tree.toString())
+                        || !run(log, "mvn", "-B", "-q", "-Dmaven.test.skip=true", "-Derror.prone=-g", "-f",
+                                tree.resolve("pom.xml").toString(), "-pl", "cli", "-am", "package")) {
+                    throw new AssertionError("cannot build " + commit + ": " + Files.readString(log));
                 }
-                run(List.of("mvn", "-B", "-q", "-Dmaven.test.skip=true", "-Derror.prone=-g", "-f", tree.resolve("pom.xml").toString(),
-                        "-pl", "cli",
-                        "-am", "package"));
                 Files.createFile(complete);
             }
-            // The first release keeps its AOT caches with the user's, and without `off` it may make one while a test runs.
-            return Distribution.in(built,
+            // The first release stores AOT caches in the user's cache directory, and without `off` may create one during a test.
+            return Distribution.in(tree.resolve("cli/target/mure"),
                     Map.of("XDG_CACHE_HOME", home.resolve("aot").toString(), "MURE_AOT", "off"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static void run(List<String> command) {
+    /** Returns true if the command succeeds in time. */
+    private static boolean run(Path log, String... command) throws IOException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {
-            Path said = Files.createTempFile("mure-previous-build", ".log");
-            Process process =
-                    new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(said.toFile()).start();
-            if (!process.waitFor(LIMIT_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
-                process.destroyForcibly();
-                throw new AssertionError(String.join(" ", command) + ": " + Files.readString(said));
-            }
-            Files.delete(said);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            return process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES) && process.exitValue() == 0;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
+        } finally {
+            process.destroyForcibly();
         }
     }
 }

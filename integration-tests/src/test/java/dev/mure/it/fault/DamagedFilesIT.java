@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * The data directory of a manager that is alone, with each of its files missing or damaged, one by one: the manager says in one line what
  * is wrong and what to do, or it goes on with the whole state. It never goes on with less.
  */
-@Tag("on-request")
+@Tag("long-1")
 class DamagedFilesIT {
 
     private static final int SERVICES = 130;

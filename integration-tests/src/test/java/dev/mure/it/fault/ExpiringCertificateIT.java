@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The certificate of a manager comes to its end while it runs. On request, since a manager looks once a minute. */
-@Tag("on-request")
+@Tag("long-1")
 class ExpiringCertificateIT {
 
     /** From 45 to 72 of its 90 days a certificate is renewed. */

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Processes that die and stand still. The others, and all of them for longer: {@code integration-tests/chaos}. */
-@Tag("long")
+@Tag("long-3")
 class FaultsIT {
 
     @RegisterExtension

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Disks run full, and are emptied. */
-@Tag("on-request")
+@Tag("long-2")
 class FullDisksIT {
 
     @RegisterExtension

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A manager of three loses its data directory, or finds it damaged: the others go on, and it is replaced by two commands. */
-@Tag("on-request")
+@Tag("long-3")
 class LostDirectoriesIT {
 
     @RegisterExtension

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Managers that can't reach each other, each on a host of its own. */
-@Tag("long")
+@Tag("long-3")
 @Order(1)
 class PartitionsIT {
 

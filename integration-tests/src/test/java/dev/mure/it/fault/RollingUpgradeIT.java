@@ -22,14 +22,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A cluster of a previous build becomes one of this build, node by node, while a service is rolled; and back, as long as nothing new was
- * used. Needs a machine that is not busy: an agent that is away for longer than fifteen seconds loses its tasks.
+ * Upgrades a cluster of an earlier release to this build, node by node and during a rolling update. Downgrades it again while no new
+ * feature is in use, and checks that an older manager stops once one is.
  */
-@Tag("on-request")
+@Isolated("an agent that takes more than 15 s to restart loses its tasks, and older builds start slowly")
 class RollingUpgradeIT {
 
     /** Exit code of a manager that meets what a newer one wrote. */
@@ -39,13 +42,37 @@ class RollingUpgradeIT {
     private static final int NEW_LEVEL = 10;
     private static final String REFUSAL = "target=bridge: needs a newer version on m";
 
-    static List<String> previousBuilds() throws IOException {
-        return PreviousBuild.commits();
+    @Test
+    @Tag("ci")
+    void upgradesFromTheLatestRelease() throws IOException {
+        upgradeAndDowngrade(PreviousBuild.commits().getLast());
+    }
+
+    @Test
+    @Tag("long-2")
+    void upgradesFromTheFirstRelease() throws IOException {
+        upgradeAndDowngrade(PreviousBuild.commits().getFirst());
     }
 
     @ParameterizedTest
-    @MethodSource("previousBuilds")
-    void aClusterInUseIsUpgradedAndGoesBack(String commit) {
+    @MethodSource("intermediateReleases")
+    @Tag("long-3")
+    void upgradesFromAnIntermediateRelease(String commit) {
+        upgradeAndDowngrade(commit);
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "mure.previous", matches = ".+")
+    void upgradesFromTheGivenCommit() {
+        upgradeAndDowngrade(System.getProperty("mure.previous"));
+    }
+
+    static List<String> intermediateReleases() throws IOException {
+        List<String> commits = PreviousBuild.commits();
+        return commits.subList(1, commits.size() - 1);
+    }
+
+    private static void upgradeAndDowngrade(String commit) {
         Distribution before = PreviousBuild.distribution(commit);
         Distribution now = Distribution.ofThisBuild();
         Network network = new Network.Loopback();

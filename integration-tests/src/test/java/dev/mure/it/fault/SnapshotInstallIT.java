@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Somebody dies while a manager that was away gets the leader's snapshot. */
-@Tag("on-request")
+@Tag("long-3")
 class SnapshotInstallIT {
 
     @RegisterExtension

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Clocks are set while the managers run. */
-@Tag("on-request")
+@Tag("long-2")
 class SteppedClocksIT {
 
     @RegisterExtension

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The certificates of all nodes are not good at the time that their clocks show. */
-@Tag("long")
+@Tag("long-2")
 class WrongTimeIT {
 
     @RegisterExtension

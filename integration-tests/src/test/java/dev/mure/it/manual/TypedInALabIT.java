@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** docs/tutorial.md, by a reader who has nothing but {@code mure} and {@code curl}. */
-@Tag("long")
+@Tag("long-3")
 class TypedInALabIT {
 
     @Test

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** docs/tutorial.md and docs/recipes.md on one machine with Docker, as {@code mure swarm init} leaves it. */
 @Order(1)
-@Tag("long")
+@Tag("long-3")
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has a host of its own")
 class TypedWithDockerIT {
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * their nodes.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long")
+@Tag("long-1")
 class ImportIT {
 
     private static final RealSwarm SWARM = new RealSwarm();

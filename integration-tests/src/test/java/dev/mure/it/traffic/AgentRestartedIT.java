@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The service of an agent is restarted, as for an upgrade. */
-@Tag("long")
+@Tag("long-3")
 class AgentRestartedIT {
 
     /** Says each line again, in capitals. */

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Names of services and of plain containers, used through the Docker sockets of a manager and of a worker. */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long")
+@Tag("long-2")
 class ContainerNamesIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("m1", "w2");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Docker's client and Compose with overlay networks, at the sockets of a manager and of a worker. */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long")
+@Tag("long-2")
 class DockerNetworksIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("m1", "w2");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Services on three hosts with an engine each, which talk to each other by name. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long")
+@Tag("long-2")
 class NetworksIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("a1", "a2", "a3");

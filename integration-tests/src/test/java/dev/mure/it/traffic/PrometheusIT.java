@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The unmodified Prometheus with its Swarm discovery and the alert rules that the manual ships. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long")
+@Tag("long-3")
 class PrometheusIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("m1");

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A service on three hosts, asked at each of them all the time. */
-@Tag("long")
+@Tag("long-3")
 class PublishedPortsIT {
 
     private static @Nullable Network network;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The life of a whole application on three hosts with an engine each, while leaders are killed and visitors come. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long")
+@Tag("long-2")
 class ShopIT {
 
     private static final List<String> NODES = List.of("a1", "a2", "a3");

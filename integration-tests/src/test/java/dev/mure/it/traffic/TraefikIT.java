@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Rolling updates under load behind the unmodified Traefik, which finds tasks by polling Docker's API. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long")
+@Tag("long-2")
 class TraefikIT {
 
     private static final List<String> NODES = List.of("m1", "a1");

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The leader is killed at every step of a rollout, with every part of its last decision surviving: the decisions per slot, and those
  * about the rollout, equal the ones without the kill, apart from time and ids.
  */
-@Tag("long")
+@Tag("long-3")
 class FailoverTest {
 
     private static final Failover NEVER = new Failover(-1, 0, 0);

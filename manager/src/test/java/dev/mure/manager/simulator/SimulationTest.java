@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Random histories. One that fails prints its seed; {@code -Dmure.sim.seed=N} lives it again with a trace that can be read,
- * {@code -Dmure.sim.histories=N} says how many to live ({@code .ci/run} more than each build), {@code -Dmure.sim.first=N} from which seed on.
+ * Simulates random cluster histories. {@code -Dmure.sim.histories=N} sets how many, and {@code -Dmure.seed=N} the seed of the first.
+ * {@code -Dmure.sim.seed=N} replays one history with a readable trace.
  */
 @Isolated("lives its histories on all cores")
 @Tag("random")
@@ -17,7 +17,7 @@ class SimulationTest {
 
     private static final int HISTORIES = Integer.getInteger("mure.sim.histories", 500);
 
-    private static final long FIRST = Long.getLong("mure.sim.first", 1);
+    private static final long FIRST = Long.getLong("mure.seed", 1);
 
     @Test
     void whateverHappensTheInvariantsHold() {
@@ -35,7 +35,8 @@ class SimulationTest {
         try {
             world.live();
         } catch (AssertionError | RuntimeException e) {
-            fail("history failed; to read it: -Dmure.sim.seed=" + seed + "\n" + e.getMessage() + "\n" + world.story(),
+            fail("history failed; to trace it: mvn test -pl manager -am -Dtest=SimulationTest"
+ + " -Dsurefire.failIfNoSpecifiedTests=false -Dmure.sim.seed=" + seed + "\n" + e.getMessage() + "\n" + world.story(),
                     e);
         }
         if (traced) {

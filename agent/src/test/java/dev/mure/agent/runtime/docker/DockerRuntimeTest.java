@@ -257,7 +257,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    @Tag("long")
+    @Tag("long-1")
     void manyContainersAreWaitedForAtOnce() throws Exception {
         int count = 30;
         List<ContainerRef> containers = new java.util.ArrayList<>();

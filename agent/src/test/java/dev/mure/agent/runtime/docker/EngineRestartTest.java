@@ -21,6 +21,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Order(1)
 @Timeout(180)
+@Tag("long-3")
 class EngineRestartTest {
 
     private static final String UNTIL_TOLD = "trap 'exit 0' TERM; while :; do sleep 0.1; done";

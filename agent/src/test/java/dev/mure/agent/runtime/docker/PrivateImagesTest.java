@@ -38,10 +38,12 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Images of a registry that wants a login, on an engine that has none of them. */
+@Tag("long-2")
 class PrivateImagesTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);

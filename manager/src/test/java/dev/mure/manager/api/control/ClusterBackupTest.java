@@ -27,9 +27,11 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Backups through a real gRPC door. */
+@Tag("long-1")
 class ClusterBackupTest {
 
     private InMemoryManager manager;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Prints how much CPU time placing costs in a cluster of 5,000 tasks on 100 nodes. For comparison, not for a verdict. */
-@Tag("on-request")
+@Tag("benchmark")
 class PlacementFiguresTest {
 
     private static final int NODES = 100;

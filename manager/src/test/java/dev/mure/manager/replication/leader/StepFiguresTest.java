@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
  * Prints for how long one step keeps the leader's thread while 20,000 tasks get nodes, and how long a client waits meanwhile. The first
  * try is that of a manager that has just started, if the test runs alone. For comparison, not for a verdict.
  */
-@Tag("on-request")
+@Tag("benchmark")
 class StepFiguresTest {
 
     private static final int NODES = 100;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * written. Each break has a small chance of that, so there are many.
  */
 @Timeout(120)
-@Tag("long")
+@Tag("long-1")
 class BrokenStreamTest {
 
     private static final int ROUNDS = 40;

@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A newer data key reaches every member, whether it is there or comes back later, and nothing is readable on disk. */
 @Order(1)
 @Timeout(120)
+@Tag("long-2")
 class DataKeyRotationTest {
 
     private static final String SECRET = "a value that must not lie on a disk";

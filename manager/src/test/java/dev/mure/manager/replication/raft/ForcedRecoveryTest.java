@@ -10,12 +10,14 @@ import dev.mure.manager.replication.raft.voters.Voter;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Order(1)
 @Timeout(120)
+@Tag("long-3")
 class ForcedRecoveryTest {
 
     @TempDir

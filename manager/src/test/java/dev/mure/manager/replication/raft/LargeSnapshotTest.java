@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * take longer than an election cost the leader its majority, again and again, when it has only that follower.
  */
 @Timeout(120)
-@Tag("long")
+@Tag("long-2")
 class LargeSnapshotTest {
 
     private static final SnapshotPolicy SMALL = new SnapshotPolicy(10, 1 << 20, Duration.ofHours(1), 1, 2);

@@ -41,7 +41,7 @@ class LongPauseTest {
     }
 
     @Test
-    @Tag("on-request")
+    @Tag("long-2")
     void aPauseOfMoreThanAMinuteIsSurvived() throws Exception {
         try (MemberProcess member = MemberProcess.start("", dir, Duration.ZERO)) {
             assertThat(member.commit(10)).isTrue();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
-@Tag("long")
+@Tag("long-2")
 class PeerConnectionsTest {
 
     /** More than gRPC makes by itself in the same time: it waits longer after each, in the end two minutes. */

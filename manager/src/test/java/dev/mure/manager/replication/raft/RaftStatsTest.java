@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Prints figures of three members in one process with the default timeouts. For comparison, not for a verdict. */
 @Timeout(120)
-@Tag("on-request")
+@Tag("benchmark")
 class RaftStatsTest {
 
     @TempDir

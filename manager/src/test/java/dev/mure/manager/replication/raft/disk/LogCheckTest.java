@@ -49,7 +49,7 @@ class LogCheckTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("long-1")
     void noBitOfWhatWasAppliedChangesUnnoticed() throws Exception {
         byte[] closed = write("log_0-2", segment(0, 3));
         byte[] open = write("log_inprogress_3", padded(segment(3, 2)));

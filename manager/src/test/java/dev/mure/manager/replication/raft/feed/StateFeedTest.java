@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -181,10 +182,8 @@ class StateFeedTest {
 
     /** Each subscriber builds its own picture from nothing but the changes; all pictures end as the state. */
     @RepeatedTest(20)
-    void subscribersMissNothing() throws Exception {
-        long seed = Optional.ofNullable(System.getProperty("test.seed")).filter(given -> !given.isEmpty())
-                .map(Long::parseLong)
-                .orElseGet(System::nanoTime);
+    void subscribersMissNothing(RepetitionInfo repetition) throws Exception {
+        long seed = Long.getLong("mure.seed", 1) + repetition.getCurrentRepetition();
         Random random = new Random(seed);
         int entries = 400;
         try (ExecutorService takers = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {

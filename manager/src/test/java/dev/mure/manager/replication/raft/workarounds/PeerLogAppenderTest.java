@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Followers hear of a commit when it happens. */
 @Timeout(120)
+@Tag("long-3")
 class PeerLogAppenderTest {
 
     private static final Duration FAR_LESS_THAN_A_HEARTBEAT = Duration.ofSeconds(8);
@@ -61,7 +62,6 @@ class PeerLogAppenderTest {
 
     /** The next write may come before the outcome of the first or right after it. */
     @Test
-    @Tag("long")
     void writesThatFollowOneAnotherHideNoCommit() throws Exception {
         try (TestCluster cluster = withRareHeartbeats()) {
             cluster.commitSurely("node", "first");
@@ -92,7 +92,6 @@ class PeerLogAppenderTest {
 
     /** Answers of the followers still come in while its log is closed already. */
     @Test
-    @Tag("long")
     void aLeaderThatStopsWhileItWritesComplainsOfNothing() throws Exception {
         ListAppender<ILoggingEvent> complaints = new ListAppender<>();
         complaints.list = new CopyOnWriteArrayList<>();

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The one place for versions and quality gates. Modules only say what they use. -->
+<!-- Defines all versions and quality gates. Modules only declare their dependencies. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -10,7 +10,7 @@
   <packaging>pom</packaging>
 
   <name>Mure</name>
-  <description>A cluster manager for containers: replicated, observable, hard to kill.</description>
+  <description>A replicated, observable, fault-tolerant container orchestrator.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -42,7 +42,7 @@
 
   <profiles>
     <profile>
-      <!-- What people install. Not in each build: it takes a minute more. -->
+      <!-- Builds the installable packages. Off by default, because it adds a minute. -->
       <id>packages</id>
       <modules>
         <module>packages</module>
@@ -52,14 +52,14 @@
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- Fixed, so that the same sources give the same bytes. -->
+    <!-- Fixed, for reproducible builds. -->
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
-    <!-- For the modules that other people's programs use. -->
+    <!-- Java release of the public libraries. -->
     <library.release>17</library.release>
-    <!-- Every warning breaks the build. While a change is in the works: -Dmaven.compiler.failOnWarning=false -->
+    <!-- Every warning fails the build. To relax this during development: -Dmaven.compiler.failOnWarning=false -->
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
-    <!-- Half of the compiler's time. Who only wants to run it says -Derror.prone=-g instead. -->
+    <!-- Error Prone takes half of the compile time. To skip it, pass -Derror.prone=-g. -->
     <error.prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:RemoveUnusedImports:ERROR -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -Xep:RequireExplicitNullMarking:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:AssertsEnabled=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</error.prone>
 
     <!-- Test groups that a plain build leaves out:
@@ -69,14 +69,15 @@
          To run such a test by name, add -DexcludedGroups=. Properties given to Maven reach the tests: -Dmure.docker=required fails
          instead of skipping where there is no container engine. Engines are started from the first `dockerd` in the PATH. -->
     <excludedGroups>ci | long-1 | long-2 | long-3 | benchmark</excludedGroups>
-    <!-- Most test JVMs end before the second compiler pays off. -->
+    <!-- Most test JVMs exit before the C2 compiler pays off. -->
     <first.compiler.only>-XX:TieredStopAtLevel=1</first.compiler.only>
     <test.jvm.flags>${first.compiler.only} -XX:+UseSerialGC -XX:-CreateCoredumpOnCrash -XX:ErrorFile=/dev/stderr
       --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading
       -Xmx2g</test.jvm.flags>
 
-    <!-- Classes side by side: most wait for elections and deadlines, each with members, engines and directories of its own. The tests
-         of a class follow one another. Those that take longest have an @Order and begin first: begun last, they would run alone. -->
+    <!-- Test classes run in parallel: most wait for elections and deadlines, and each has its own members, engines and
+         directories. The methods of a class run sequentially. The slowest classes have an @Order so that they start
+         first; otherwise they would run alone at the end. -->
     <test.classes.at.once>4</test.classes.at.once>
     <test.concurrency>
       junit.jupiter.execution.parallel.enabled=true
@@ -90,8 +91,8 @@
       junit.jupiter.execution.parallel.config.fixed.max-pool-size=${test.classes.at.once}
     </test.concurrency>
 
-    <!-- gRPC, Netty and protoc move together. Before a bump check that the new release still has its executables
-         (protoc-gen-grpc-java) and native libraries on Central: newer ones lacked them in November 2026. -->
+    <!-- Upgrade gRPC, Netty and protoc together. First check that the new release has its executables
+         (protoc-gen-grpc-java) and native libraries on Maven Central: newer releases lacked them in November 2026. -->
     <grpc.version>1.83.1</grpc.version>
     <netty.version>4.2.22.Final</netty.version>
     <protobuf.version>4.36.2</protobuf.version>
@@ -242,7 +243,7 @@
         <artifactId>jetty-unixdomain-server</artifactId>
         <version>${jetty.version}</version>
       </dependency>
-      <!-- docker-java asks for an older one. -->
+      <!-- Overrides the older version that docker-java depends on. -->
       <dependency>
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
@@ -340,7 +341,7 @@
         <artifactId>playwright</artifactId>
         <version>${playwright.version}</version>
         <exclusions>
-          <!-- 200 MB of Node.js for five systems. The machine's own does as well. -->
+          <!-- Contains 200 MB of Node.js for five platforms. The host's Node.js is used instead. -->
           <exclusion>
             <groupId>com.microsoft.playwright</groupId>
             <artifactId>driver-bundle</artifactId>
@@ -348,7 +349,7 @@
         </exclusions>
       </dependency>
       <dependency>
-        <!-- Only for the script in it. -->
+        <!-- Only for the axe-core script that it contains. -->
         <groupId>com.deque.html.axe-core</groupId>
         <artifactId>playwright</artifactId>
         <version>${axe-core.version}</version>
@@ -380,7 +381,8 @@
         <version>${hdrhistogram.version}</version>
       </dependency>
 
-      <!-- Where libraries ask for different versions of a third one, we say which: the newest that one of them asks for. -->
+      <!-- Resolves version conflicts between transitive dependencies: each is pinned to the newest requested
+           version. -->
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
@@ -450,14 +452,15 @@
           <configuration>
             <archive>
               <manifest>
-                <!-- What a program tells as its version. -->
+                <!-- The programs read their version from these manifest entries. -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
             </archive>
           </configuration>
         </plugin>
         <plugin>
-          <!-- In the modules that are part of the distribution: their run-time class path, for cli to lay out. -->
+          <!-- In the modules of the distribution: writes the runtime class path, which the cli module uses for the
+               layout. -->
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
           <executions>
@@ -483,10 +486,10 @@
           <version>3.2.0</version>
         </plugin>
         <plugin>
-          <!-- In the modules that other people's programs use: a pom without this parent, for the archive's Maven directory. -->
+          <!-- In the public libraries: writes a pom without this parent, for the archive's Maven repository. -->
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
-          <!-- The last that runs on Maven 3.8. -->
+          <!-- The last version that runs on Maven 3.8. -->
           <version>1.8.0</version>
           <executions>
             <execution>
@@ -546,7 +549,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <!-- The last line that runs on Maven 3.8. -->
+          <!-- The last release line that runs on Maven 3.8. -->
           <version>3.10.3</version>
         </plugin>
 
@@ -554,21 +557,22 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- Forked, since Maven itself may run on an older JDK than the one that compiles. -->
+            <!-- Forked, because Maven itself may run on an older JDK than the compiler. -->
             <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- serial: nothing here is Java-serialised. processing: says that an annotation has no processor.
-                   classfile, path: about the libraries, not about us. this-escape, overloads: noise. -->
+              <!-- Disabled: serial (nothing uses Java serialization), processing (reports annotations without a
+                   processor), classfile and path (concern only dependencies), this-escape and overloads (noise). -->
               <arg>-Xlint:all,-serial,-processing,-classfile,-path,-this-escape,-overloads</arg>
               <arg>-Xmaxwarns</arg>
               <arg>1000</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
-              <!-- Without it NullAway does not see type-use annotations of class files. -->
+              <!-- Without this flag, NullAway does not see type-use annotations in class files. -->
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <!-- One argument, hence one line. What is off: StringSplitter and MissingSummary are matters of taste. -->
+              <!-- Must be one argument, hence one line. StringSplitter and MissingSummary are off as matters of
+                   taste. -->
               <arg>${error.prone}</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
@@ -581,10 +585,10 @@
               <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
               <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               <arg>-J-XX:+UseSerialGC</arg>
-              <!-- A quarter less work: the heap that the JVM begins with is full again and again. -->
+              <!-- Saves a quarter of the work: the default initial heap causes frequent garbage collections. -->
               <arg>-J-Xms1g</arg>
               <arg>-J-Xmn600m</arg>
-              <!-- A third less work: the compiler is done before the JVM's second compiler pays off. -->
+              <!-- Saves a third of the work: javac finishes before the C2 compiler pays off. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
             </compilerArgs>
             <annotationProcessorPaths>
@@ -629,9 +633,9 @@
 
     <plugins>
       <plugin>
-        <!-- Finds a JDK 25 on this machine, whatever Maven itself runs on. The id is what is printed when there is none.
-             It is not marked as thread-safe, but the first module has found the JDK before others begin: .mvn/jvm.config keeps Maven
-             from warning of that in each build. -->
+        <!-- Finds a JDK 25 on the host, whichever JDK runs Maven. The execution id doubles as the error message if
+             there is none. The plugin is not marked thread-safe, but the first module finds the JDK before the others
+             start; .mvn/jvm.config suppresses Maven's warning about it. -->
         <artifactId>maven-toolchains-plugin</artifactId>
         <version>3.3.0</version>
         <executions>
@@ -681,7 +685,8 @@
               <include>src/main/java/**/*.java</include>
               <include>src/test/java/**/*.java</include>
             </includes>
-            <!-- Not google-java-format: its newest needs Maven itself on JDK 21, the one before can't parse Java 25. -->
+            <!-- Not google-java-format: its latest version needs Maven to run on JDK 21, and the previous one cannot
+                 parse Java 25. -->
             <eclipse>
               <file>${maven.multiModuleProjectDirectory}/.mvn/formatter.prefs</file>
             </eclipse>

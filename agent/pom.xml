@@ -10,7 +10,7 @@
   </parent>
   <artifactId>mure-agent</artifactId>
   <name>Mure :: agent</name>
-  <description>Runs the containers of one node.</description>
+  <description>The agent, which runs the containers of one node.</description>
 
   <dependencies>
     <dependency>
@@ -47,7 +47,8 @@
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
       <exclusions>
-        <exclusion> <!-- Comes with the classes; here it names a classifier that only Netty's own build knows. -->
+        <exclusion> <!-- Already a transitive dependency. Here it uses a classifier that only Netty's own build can
+             resolve. -->
           <groupId>io.netty</groupId>
           <artifactId>netty-transport-native-unix-common</artifactId>
         </exclusion>
@@ -59,7 +60,8 @@
       <classifier>linux-aarch_64</classifier>
       <scope>runtime</scope>
       <exclusions>
-        <exclusion> <!-- Comes with the classes; here it names a classifier that only Netty's own build knows. -->
+        <exclusion> <!-- Already a transitive dependency. Here it uses a classifier that only Netty's own build can
+             resolve. -->
           <groupId>io.netty</groupId>
           <artifactId>netty-transport-native-unix-common</artifactId>
         </exclusion>

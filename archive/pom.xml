@@ -11,7 +11,7 @@
   <artifactId>mure-archive</artifactId>
   <packaging>pom</packaging>
   <name>Mure :: archive</name>
-  <description>What is released: the distribution, and beside it what programs need.</description>
+  <description>The release archive: the distribution, the Java libraries and the API schema.</description>
 
   <dependencies>
     <!-- Everything that is shipped: the notices and the bill of materials are generated from these. -->
@@ -30,7 +30,7 @@
       <artifactId>mure-agent</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- These two are repackaged inside our jars. -->
+    <!-- These two are repackaged inside Mure's jars. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
@@ -108,7 +108,8 @@
               <sortArtifactByName>true</sortArtifactByName>
               <failOnMissing>true</failOnMissing>
               <failOnBlacklist>true</failOnBlacklist>
-              <!-- Before adding one, read it. If the library's jar lacks the text, put that into src/main/licenses. -->
+              <!-- Read a license before adding it. If the library's jar lacks the text, put it in
+                   src/main/licenses. -->
               <includedLicenses>Apache-2.0|BSD-3-Clause|EPL-2.0|MIT</includedLicenses>
               <licenseMerges>
                 <licenseMerge>Apache-2.0|Apache 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0|Apache Software License - Version 2.0</licenseMerge>

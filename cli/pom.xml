@@ -10,14 +10,14 @@
   </parent>
   <artifactId>mure-cli</artifactId>
   <name>Mure :: cli</name>
-  <description>The command line, and the distribution of all of it.</description>
+  <description>The CLI. This module also assembles the distribution.</description>
 
   <dependencies>
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-proto</artifactId>
       <exclusions>
-        <!-- The command line speaks HTTP: a JVM with gRPC starts three times slower. -->
+        <!-- The CLI uses HTTP, because a JVM with gRPC starts three times slower. -->
         <exclusion>
           <groupId>io.grpc</groupId>
           <artifactId>*</artifactId>
@@ -60,7 +60,7 @@
       <groupId>dev.mure</groupId>
       <artifactId>mure-lab</artifactId>
     </dependency>
-    <!-- Last, for its cryptography is a large jar, and a JVM opens those on its class path in their order as far as it must. -->
+    <!-- Last, because its cryptography library is a large jar and the JVM opens jars lazily, in class path order. -->
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-backup</artifactId>
@@ -72,7 +72,7 @@
       <scope>test</scope>
     </dependency>
 
-    <!-- Of type pom and without what they need: not on any class path, but built before the distribution. -->
+    <!-- Only for the build order: type pom and no transitive dependencies keep these off the class path. -->
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-manager</artifactId>
@@ -112,7 +112,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Preact with htm for the pages: one file, and no jar more for each command to look through. -->
+            <!-- Preact with htm for the web UI. Unpacked as one file, so that the CLI has no extra jar to search. -->
             <id>preact</id>
             <goals>
               <goal>unpack</goal>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>mure-client</artifactId>
   <name>Mure :: client</name>
-  <description>The Control API for programs: goes on when managers die.</description>
+  <description>Java client for the Control API, with failover between managers.</description>
 
   <properties>
     <maven.compiler.release>${library.release}</maven.compiler.release>
@@ -22,17 +22,17 @@
       <artifactId>mure-proto</artifactId>
     </dependency>
     <dependency>
-      <!-- Named here, so that it is nearer than the older one that gRPC asks for. -->
+      <!-- Declared directly, so that it wins over the older version that gRPC depends on. -->
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
     <dependency>
-      <!-- Comes with gRPC anyway. Errors at a manager's socket are JSON. -->
+      <!-- Already a dependency of gRPC. Errors on a manager's Unix socket are JSON. -->
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
-      <!-- Shaded: a program may have another Netty. -->
+      <!-- Shaded, because the application may use a different Netty version. -->
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
       <scope>runtime</scope>

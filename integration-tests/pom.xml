@@ -10,10 +10,10 @@
   </parent>
   <artifactId>mure-integration-tests</artifactId>
   <name>Mure :: integration-tests</name>
-  <description>Real processes, killed and cut off; benchmarks.</description>
+  <description>Integration tests that kill and partition real processes, and benchmarks.</description>
 
   <properties>
-    <!-- Each has a cluster of half a dozen processes. -->
+    <!-- Each test class runs a cluster of about six processes. -->
     <test.classes.at.once>2</test.classes.at.once>
   </properties>
 
@@ -24,7 +24,7 @@
       <version>${project.version}</version>
       <scope>test</scope>
       <exclusions>
-        <!-- We run the distribution where it was laid out, with its AOT caches. -->
+        <!-- The tests run the distribution from its build directory, with its AOT caches. -->
         <exclusion>
           <groupId>dev.mure</groupId>
           <artifactId>mure-programs</artifactId>
@@ -69,7 +69,7 @@
       <scope>test</scope>
     </dependency>
 
-    <!-- For the pages. -->
+    <!-- For the web UI tests. -->
     <dependency>
       <groupId>com.microsoft.playwright</groupId>
       <artifactId>playwright</artifactId>
@@ -81,7 +81,7 @@
       <scope>test</scope>
     </dependency>
 
-    <!-- As a program of somebody else: it talks to managers. -->
+    <!-- Used as a third-party Docker client against the managers. -->
     <dependency>
       <groupId>com.github.docker-java</groupId>
       <artifactId>docker-java-core</artifactId>
@@ -98,7 +98,7 @@
       <scope>provided</scope>
     </dependency>
 
-    <!-- Not on the class path: the tests drive the distribution, so it is built before. -->
+    <!-- Only for the build order, not on the class path: the tests run the distribution. -->
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-archive</artifactId>
@@ -192,14 +192,14 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Tests only. -->
+        <!-- This module contains only tests. -->
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <skipIfEmpty>true</skipIfEmpty>
         </configuration>
       </plugin>
       <plugin>
-        <!-- For the script bench. -->
+        <!-- Writes the class path for the `bench` script. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
@@ -216,8 +216,8 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- A dozen processes start at a time on the processors of one machine, and none lives for long: to compile well would cost more
-                 than it gives. -->
+            <!-- A dozen short-lived processes start concurrently on one host, so the optimizing JIT compiler would cost
+                 more than it saves. -->
             <MURE_JAVA_OPTS>-XX:TieredStopAtLevel=1</MURE_JAVA_OPTS>
           </environmentVariables>
         </configuration>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>mure-lab</artifactId>
   <name>Mure :: lab</name>
-  <description>A real cluster on one machine, and the means to break it.</description>
+  <description>A real cluster on one host, with fault injection.</description>
 
   <properties>
     <maven.compiler.release>${library.release}</maven.compiler.release>
@@ -21,7 +21,7 @@
       <groupId>dev.mure</groupId>
       <artifactId>mure-proto</artifactId>
       <exclusions>
-        <!-- The command line loads it too. -->
+        <!-- The CLI loads this module too, and must not depend on gRPC. -->
         <exclusion>
           <groupId>io.grpc</groupId>
           <artifactId>*</artifactId>
@@ -33,7 +33,7 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
-      <!-- Only handed out, by control(). The testkit brings it; the command line does without. -->
+      <!-- Only needed as the return type of control(). The testkit provides it; the CLI does not use it. -->
       <groupId>dev.mure</groupId>
       <artifactId>mure-client</artifactId>
       <optional>true</optional>

@@ -10,10 +10,12 @@
   </parent>
   <artifactId>mure-manager</artifactId>
   <name>Mure :: manager</name>
-  <description>Replicates the cluster's state, plans, and talks to agents and clients.</description>
+  <description>
+    The manager, which replicates the cluster state, runs the planners, and serves agents and clients.
+  </description>
 
   <properties>
-    <!-- Most wait for elections. -->
+    <!-- Most tests spend their time waiting for elections. -->
     <test.classes.at.once>6</test.classes.at.once>
   </properties>
 

@@ -11,17 +11,19 @@
   <artifactId>mure-packages</artifactId>
   <packaging>pom</packaging>
   <name>Mure :: packages</name>
-  <description>What people install: the distribution with a Java runtime of its own, as .deb, .rpm and archive.</description>
+  <description>
+    Installable packages (.deb, .rpm and archive): the distribution with a bundled Java runtime.
+  </description>
 
   <properties>
     <root>${project.build.directory}/root</root>
-    <!-- The names that Debian and Red Hat have for the builder's processor. -->
+    <!-- Debian's and Red Hat's names for the build host's architecture. -->
     <deb.architecture>amd64</deb.architecture>
     <rpm.architecture>x86_64</rpm.architecture>
   </properties>
 
   <dependencies>
-    <!-- Built before this module, which takes what is in it. -->
+    <!-- Only for the build order: this module packages its output. -->
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-archive</artifactId>
@@ -116,7 +118,8 @@
                   <linkTarget>../lib/mure/bin/mure</linkTarget>
                 </data>
                 <data>
-                  <!-- Small systems leave out what is in there, and 'mure help' needs it. -->
+                  <!-- A symlink, because minimal systems omit the files in /usr/share/doc and 'mure help' needs
+                       them. -->
                   <type>link</type>
                   <symlink>true</symlink>
                   <linkName>/usr/share/doc/mure</linkName>
@@ -141,7 +144,7 @@
             <phase>package</phase>
             <configuration>
               <attach>false</attach>
-              <!-- Who publishes it signs it. -->
+              <!-- The publisher signs the package. -->
               <skipSigning>true</skipSigning>
               <packageName>mure</packageName>
               <architecture>${rpm.architecture}</architecture>
@@ -164,7 +167,7 @@
               <rulesets>
                 <ruleset>
                   <id>modes</id>
-                  <!-- The last one that fits counts. -->
+                  <!-- The last matching rule wins. -->
                   <rules>
                     <rule>
                       <when>
@@ -253,7 +256,7 @@
                   <file>${root}/usr/share/fish/vendor_completions.d/mure.fish</file>
                 </entry>
                 <entry>
-                  <!-- Debian has a directory of its own for what packages bring. -->
+                  <!-- Debian uses a different directory for completions installed by packages. -->
                   <name>/usr/share/zsh/site-functions/_mure</name>
                   <ruleset>modes</ruleset>
                   <file>${root}/usr/share/zsh/vendor-completions/_mure</file>

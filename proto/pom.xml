@@ -10,7 +10,7 @@
   </parent>
   <artifactId>mure-proto</artifactId>
   <name>Mure :: proto</name>
-  <description>The schema of what is stored, replicated and sent.</description>
+  <description>The protobuf schema for storage, replication and the APIs.</description>
 
   <properties>
     <maven.compiler.release>${library.release}</maven.compiler.release>
@@ -47,7 +47,7 @@
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
               <version>${grpc.version}</version>
-              <!-- Else the stubs ask for javax.annotation. -->
+              <!-- Otherwise the stubs depend on javax.annotation. -->
               <options>@generated=omit</options>
             </binaryMavenPlugin>
           </binaryMavenPlugins>
@@ -61,7 +61,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- All code here is generated: compiled quickly and without the gates. -->
+        <!-- Generated code only: compiled without the quality gates, which is faster. -->
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <failOnWarning>false</failOnWarning>

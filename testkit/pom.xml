@@ -10,14 +10,15 @@
   </parent>
   <artifactId>mure-testkit</artifactId>
   <name>Mure :: testkit</name>
-  <description>Real clusters to break in JUnit tests, with all that they need.</description>
+  <description>Self-contained real clusters with fault injection, for JUnit tests.</description>
 
   <properties>
     <maven.compiler.release>${library.release}</maven.compiler.release>
   </properties>
 
   <dependencies>
-    <!-- First: the lab takes the schema without gRPC, and of two ways to an artifact the first counts. -->
+    <!-- Must come first: the lab depends on the schema without gRPC, and Maven uses the first of two paths to an
+         artifact. -->
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-client</artifactId>
@@ -33,7 +34,7 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- Users have their own, 5 or 6. -->
+      <!-- Users provide their own JUnit, version 5 or 6. -->
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
       <scope>provided</scope>

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>mure-backup</artifactId>
   <name>Mure :: backup</name>
-  <description>The file that a backup of a cluster is: written by the command line, read by a manager.</description>
+  <description>The cluster backup file format: written by the CLI, read by a manager.</description>
 
   <dependencies>
     <dependency>
@@ -22,7 +22,7 @@
       <groupId>dev.mure</groupId>
       <artifactId>mure-proto</artifactId>
       <exclusions>
-        <!-- The command line speaks HTTP: a JVM with gRPC starts three times slower. -->
+        <!-- The CLI uses HTTP, because a JVM with gRPC starts three times slower. -->
         <exclusion>
           <groupId>io.grpc</groupId>
           <artifactId>*</artifactId>

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>mure-compose</artifactId>
   <name>Mure :: compose</name>
-  <description>Compose files, read into the spec of a stack and written from one.</description>
+  <description>Converts between Compose files and stack specs.</description>
 
   <dependencies>
     <dependency>

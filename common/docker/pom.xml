@@ -11,7 +11,7 @@
   </parent>
   <artifactId>mure-docker</artifactId>
   <name>Mure :: docker</name>
-  <description>Docker's words and JSON for what the schema holds, both ways.</description>
+  <description>Converts between the schema's messages and Docker's terms and JSON.</description>
 
   <dependencies>
     <dependency>

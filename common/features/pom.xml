@@ -11,7 +11,7 @@
   </parent>
   <artifactId>mure-features</artifactId>
   <name>Mure :: features</name>
-  <description>What this build knows that older ones don't, and which messages use it.</description>
+  <description>Feature levels: the features that each version adds, and the messages that use them.</description>
 
   <dependencies>
     <dependency>

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>mure-fuzz</artifactId>
   <name>Mure :: fuzz</name>
-  <description>Spoilt inputs for the tests of parsers. No program has it.</description>
+  <description>Generates malformed input for parser tests. Not shipped.</description>
 
   <dependencies>
     <dependency>

@@ -11,8 +11,10 @@
   </parent>
   <artifactId>mure-node</artifactId>
   <name>Mure :: node</name>
-  <description>The data directory that makes a manager and an agent one node: identity, durable files, locks. Text files of people,
-    their logins, and templates.</description>
+  <description>
+    The data directory shared by a node's manager and agent (identity, durable files, locks), user-edited text files,
+    registry credentials, and templates.
+  </description>
 
   <dependencies>
     <dependency>

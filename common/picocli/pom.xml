@@ -11,8 +11,10 @@
   </parent>
   <artifactId>mure-picocli</artifactId>
   <name>Mure :: picocli</name>
-  <description>Picocli, compiled from its published sources for the JDK that we run on. Its own jar is made for Java 5, and such old classes
-    can't be in an AOT cache: every command loaded and verified them anew.</description>
+  <description>
+    Picocli, recompiled from its published sources for Mure's JDK. The official jar targets Java 5, and classes that old
+    cannot be stored in an AOT cache, so every command would load and verify them again.
+  </description>
 
   <build>
     <sourceDirectory>${project.build.directory}/picocli-sources</sourceDirectory>
@@ -42,7 +44,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- None of this code is ours: compiled quickly and without the gates. -->
+        <!-- Third-party code: compiled without the quality gates, which is faster. -->
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <failOnWarning>false</failOnWarning>

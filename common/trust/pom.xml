@@ -11,7 +11,9 @@
   </parent>
   <artifactId>mure-trust</artifactId>
   <name>Mure :: trust</name>
-  <description>Who may talk to whom: the cluster's certificate authority, join tokens, the certificates of nodes, TLS.</description>
+  <description>
+    Node authentication: the cluster's certificate authority, join tokens, node certificates and TLS.
+  </description>
 
   <dependencies>
     <dependency>
@@ -26,14 +28,14 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
-    <!-- TLS in native code, where there is some for the machine; else the JDK's. -->
+    <!-- Native TLS where it is available for the platform; otherwise the JDK's is used. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
       <exclusions>
-        <exclusion> <!-- Those for other systems. -->
+        <exclusion> <!-- Excludes the native libraries for other platforms. -->
           <groupId>io.netty</groupId>
           <artifactId>netty-tcnative-boringssl-static</artifactId>
         </exclusion>
@@ -45,7 +47,7 @@
       <classifier>linux-aarch_64</classifier>
       <scope>runtime</scope>
       <exclusions>
-        <exclusion> <!-- Those for other systems. -->
+        <exclusion> <!-- Excludes the native libraries for other platforms. -->
           <groupId>io.netty</groupId>
           <artifactId>netty-tcnative-boringssl-static</artifactId>
         </exclusion>

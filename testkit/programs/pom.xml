@@ -11,10 +11,10 @@
   </parent>
   <artifactId>mure-programs</artifactId>
   <name>Mure :: programs</name>
-  <description>Manager, agent and command line as one resource, which the testkit unpacks and runs.</description>
+  <description>The manager, agent and CLI as one resource, which the testkit unpacks and runs.</description>
 
   <dependencies>
-    <!-- Built before this module, which takes its distribution. -->
+    <!-- Only for the build order: this module packages the distribution. -->
     <dependency>
       <groupId>dev.mure</groupId>
       <artifactId>mure-cli</artifactId>
@@ -53,7 +53,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>
-            <!-- It is jars. -->
+            <!-- The content is jars, which are already compressed. -->
             <compress>false</compress>
           </archive>
         </configuration>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The distribution and what programs need, for any machine with a JDK. -->
+<!-- The distribution, the Java libraries and the API schema, for any host with a JDK. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
           xsi:schemaLocation="http://maven.apache.org/ASSEMBLY/2.2.0 https://maven.apache.org/xsd/assembly-2.2.0.xsd">
   <id>distribution</id>
@@ -19,7 +19,7 @@
       <outputDirectory>/</outputDirectory>
       <excludes>
         <exclude>bin/**</exclude>
-        <!-- Of this machine's JDK. -->
+        <!-- AOT caches are specific to the build host's JDK. -->
         <exclude>lib/*.aot</exclude>
       </excludes>
       <fileMode>0644</fileMode>

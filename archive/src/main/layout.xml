@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Lays out in target/for-programs what archives have beside the distribution. -->
+<!-- Assembles in target/for-programs the files that archives contain in addition to the distribution. -->
 <project name="layout" default="all" xmlns:if="ant:if" xmlns:unless="ant:unless">
   <property name="out" location="${project.build.directory}/for-programs" />
   <!-- Not set unless this is a snapshot. -->
@@ -10,8 +10,9 @@
     </filterchain>
   </loadresource>
 
-  <!-- Puts a module that uses the flatten plugin into the Maven directory. Maven keeps for ever what it has fetched under one name. So
-       the files of a snapshot are numbered by their content: who unpacks a newer archive gets the newer library. -->
+  <!-- Installs a module that uses the flatten plugin into the bundled Maven repository. Maven caches a downloaded file
+       forever, so snapshot files are numbered by their content: unpacking a newer archive then yields the newer
+       library. -->
   <macrodef name="library">
     <attribute name="name" />
     <attribute name="module" default="@{name}" />
@@ -77,7 +78,7 @@
     <copy todir="${out}/proto">
       <fileset dir="${basedir}/../proto/src/main/protobuf" />
     </copy>
-    <!-- The protoc of Debian and Ubuntu, 3.21, refuses this option. It changes nothing that is sent. -->
+    <!-- protoc 3.21, as shipped by Debian and Ubuntu, rejects this option. It does not affect the wire format. -->
     <replace dir="${out}/proto" token=" [debug_redact = true]" value="" encoding="UTF-8" />
     <copy todir="${out}">
       <fileset dir="${basedir}/../docs" includes="prometheus/*" />

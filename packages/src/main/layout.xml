@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Lays out in target/root what a package puts on a machine. -->
+<!-- Assembles in target/root the files that a package installs. -->
 <project name="layout" default="all">
   <target name="all">
     <property name="home" location="${root}/usr/lib/mure" />
@@ -12,7 +12,7 @@
     </copy>
     <chmod dir="${home}/bin" includes="*" perm="755" />
 
-    <!-- A Java runtime with what Mure uses of it, so that the machine needs no JDK. -->
+    <!-- A Java runtime with only the modules that Mure uses, so that the host needs no JDK. -->
     <exec executable="${distribution}/bin/mure" outputproperty="jdk" failonerror="true">
       <arg value="java-home" />
     </exec>
@@ -25,7 +25,7 @@
       <arg value="--output" />
       <arg value="${home}/runtime" />
     </exec>
-    <!-- By this line the launcher names the caches of this very runtime. -->
+    <!-- The launcher uses this line to name the AOT caches of this exact runtime. -->
     <loadfile property="build.of.jdk" srcFile="${jdk}/release">
       <filterchain>
         <linecontains>
@@ -35,7 +35,7 @@
     </loadfile>
     <echo file="${home}/runtime/release" append="true">${build.of.jdk}</echo>
 
-    <!-- They take a minute to make: not on each machine. -->
+    <!-- Creating the AOT caches takes a minute, so it is done here instead of on every host. -->
     <exec executable="${home}/bin/mure" failonerror="true">
       <arg value="aot-cache" />
     </exec>

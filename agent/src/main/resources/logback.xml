@@ -1,5 +1,5 @@
 <configuration>
-  <!-- What is not wanted need not come here first. -->
+  <!-- Propagates levels to java.util.logging, so that disabled messages are dropped at the source. -->
   <contextListener class="ch.qos.logback.classic.jul.LevelChangePropagator" />
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
@@ -10,7 +10,7 @@
   <root level="${MURE_LOG_LEVEL:-INFO}">
     <appender-ref ref="stderr" />
   </root>
-  <!-- Say at INFO and below what only their authors want to know. -->
+  <!-- These libraries log only internal details at INFO and below. -->
   <logger name="io.grpc" level="WARN" />
   <logger name="io.netty" level="WARN" />
   <logger name="com.github.dockerjava" level="WARN" />

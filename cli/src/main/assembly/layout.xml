@@ -1,9 +1,13 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Lays the distribution out in target/mure. In Ant, since Maven has no means to put three class paths of three modules
-     side by side without making the client depend on managers and agents. Each program has a file for the launcher:
-     its jars in order, since the JDK's AOT cache wants them in the same one each time. The file `build` tells the jars of one
-     build from those of others: the JDK knows the jars of a cache by their sizes and times alone. So these are always the same here,
-     and a build that changes nothing leaves the caches of use. -->
+<!-- Assembles the distribution in target/mure. Uses Ant, because Maven cannot lay out the class paths of three modules
+     side by side without making the CLI depend on the manager and the agent.
+     
+     Each program has a file that lists its jars for the launcher, because the JDK's AOT cache requires the same class
+     path order on every run.
+     
+     The file `build` identifies the jars of this build, because the JDK validates a cache only by the sizes and
+     modification times of its jars. The times are fixed here, so a build that changes nothing keeps the caches
+     valid. -->
 <project name="layout" default="all">
   <macrodef name="lib">
     <attribute name="name" />
@@ -42,7 +46,7 @@
     <touch datetime="2000-01-01T00:00:00Z" pattern="yyyy-MM-dd'T'HH:mm:ssX">
       <fileset dir="${dist}/lib" includes="*.jar" />
     </touch>
-    <!-- By their times jars are older than any digest. -->
+    <!-- Forces new digests: the fixed modification times make the jars look older than any existing digest. -->
     <checksum algorithm="SHA-256" todir="${project.build.directory}/digests" totalproperty="jars.digest" forceoverwrite="yes">
       <fileset dir="${dist}/lib" includes="*.jar" />
     </checksum>

@@ -1,4 +1,4 @@
-<!-- Tests are quiet unless something is wrong. -->
+<!-- Tests log only warnings and errors. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener" />
   <appender name="STDOUT" class="ch.qos.logback.core.ConsoleAppender">
@@ -6,7 +6,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} - %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- Members that come, go and fail are what the tests of raft are about. -->
+  <!-- The Raft tests add, remove and fail members on purpose. -->
   <logger name="org.apache.ratis" level="OFF" />
   <logger name="dev.mure.manager.replication.raft" level="OFF" />
   <root level="WARN">

@@ -63,16 +63,22 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The parts of a running agent, put together. {@link #run} blocks until it is interrupted or refused. */
+/**
+ * Wires up and runs the components of an agent. {@link #run} blocks until it is interrupted or the cluster rejects the
+ * node.
+ */
 final class Agent {
 
     private static final Logger log = LoggerFactory.getLogger(Agent.class);
 
     private static final Duration ENGINE_PERIOD = Duration.ofSeconds(2);
-    /** Less than tasks would be left on a node that went away. */
+    /**
+     * Maximum wait for the first engine check. Shorter than the grace period after which the tasks of an absent node
+     * are replaced.
+     */
     private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** For connections that have come when the agent ends, and whose tasks are still to be reached. */
+    /** Maximum wait at shutdown for accepted connections that have not reached their task yet. */
     private static final Duration LAST_WAYS = Duration.ofSeconds(3);
 
     private final String nodeId;
@@ -91,18 +97,13 @@ final class Agent {
     private volatile Optional<IngressProxy> remaining = Optional.empty();
 
     /**
-     * Does nothing yet.
+     * Creates an agent without starting it.
      *
-     * @param engineNetworks
-     *            empty if tasks are no containers
-     * @param meshKey
-     *            file for the node's key in networks
-     * @param imageLimit
-     *            how full the disk may be, in percent, before images that nobody needs are removed; 0 = never
-     * @param resources
-     *            what its administrator has declared to the agent
-     * @param dockerProxy
-     *            empty if this node has no Docker socket
+     * @param engineNetworks empty if tasks are not containers
+     * @param meshKeyFile file that stores the node's WireGuard key
+     * @param imageCleanupPercent disk usage at which unused images are removed; 0 for never
+     * @param resources generic resources that the administrator declared to the agent
+     * @param dockerProxy empty if this node has no Docker socket
      */
     Agent(AgentEnrolment enrolment, ContainerRuntime runtime, Optional<DockerNetworks> engineNetworks,
             ClusterFile cluster,
@@ -192,7 +193,10 @@ final class Agent {
         }
     }
 
-    /** What connections to published ports and of Docker's clients were open when {@link #run} ended go on, for so long at most. */
+    /**
+     * Lets the connections that were open when {@link #run} returned finish, for at most the timeout: those to
+     * published ports and those of Docker clients.
+     */
     void keepConnections(Duration limit) throws InterruptedException {
         Deadline end = Deadline.in(limit);
         if (remaining.isPresent()) {
@@ -209,7 +213,9 @@ final class Agent {
         }
     }
 
-    /** From here on the node is one of the cluster's, whoever can be reached of it. */
+    /**
+     * Reports readiness to systemd: from here on the node is a cluster member, whether or not a manager is reachable.
+     */
     private static void tellSystemd() {
         try {
             SystemdNotify.ready();
@@ -234,7 +240,7 @@ final class Agent {
         }
     }
 
-    /** What the cluster wants of this node. */
+    /** Acts on the node's desired credentials and on a request to leave the cluster. */
     private static void follow(NodeStanding standing, CredentialRenewal renewal, SwarmLeaver departure) {
         DesiredCredentialsCall.parse(standing).ifPresent(renewal::want);
         if (standing.getLeaving()) {
@@ -243,8 +249,9 @@ final class Agent {
     }
 
     /**
-     * Managers that have not heard of the node yet don't serve it. Those that it joined by stand for all until a session names them: the agent may
-     * end before that, and be started without any.
+     * Persists the result of the join, so that managers that do not have the node in their state yet do not serve it.
+     * The join addresses are stored as the manager list until a session provides the real one, because the agent may
+     * exit before that and be restarted without any.
      */
     private void remember(JoinResult joined) throws WrongClusterException, IOException {
         String clusterId = joined.credentials().identity().clusterId();
@@ -269,7 +276,7 @@ final class Agent {
         }
     }
 
-    /** Asks a manager something. */
+    /** An RPC to a manager. */
     private interface Call<R> {
         R on(Channel channel) throws IOException;
     }
@@ -304,7 +311,7 @@ final class Agent {
         return new ArrayList<>(managers);
     }
 
-    /** What does not change while the agent runs. */
+    /** Returns the part of the node description that is constant while the agent runs. */
     private NodeDescription machine() {
         return NodeDescription.newBuilder()
                 .setHostname(HostName.ofThisMachine())

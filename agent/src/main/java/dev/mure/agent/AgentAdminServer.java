@@ -33,18 +33,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The agent's Unix socket in its data directory, for its operators: the command line finds it where no manager runs. It speaks as a
- * manager's door does, of which it knows one method, and says of the others where they belong.
+ * Serves operators at a Unix socket in the agent's data directory, which the CLI uses on nodes without a manager. Uses
+ * the same protocol as a manager's HTTP server but implements only {@code LeaveSwarm}; other methods get an error that
+ * points to the managers.
  */
 final class AgentAdminServer implements AutoCloseable {
 
-    /** Has the agent leave. */
+    /** Makes the agent leave the swarm. */
     interface Leaving {
 
         /**
-         * Returns when the agent has left, or is about to.
+         * Returns when the agent has left or is about to.
          *
-         * @throws IOException with one line that says why it stays
+         * @throws IOException with a one-line reason if the agent stays in the swarm
          */
         void leave(boolean force) throws IOException, InterruptedException;
     }
@@ -56,11 +57,14 @@ final class AgentAdminServer implements AutoCloseable {
     private static final int MAX_REQUEST_BYTES = 4 << 10;
     private static final int PLATFORM_THREADS = 8;
     private static final Duration IDLE = Duration.ofSeconds(60);
-    /** In which the answer to whoever had the agent leave gets out. */
+    /** Time at shutdown in which the response to the leave request can still be sent. */
     private static final Duration LAST_ANSWER = Duration.ofSeconds(1);
-    /** Of Jetty, for connections that are open when it shuts down: a short one would hold for those who wait for an answer, too. */
+    /**
+     * Disables Jetty's short idle timeout during shutdown, which would also apply to clients that are waiting for a
+     * response.
+     */
     private static final int KEEP_IDLE_TIMEOUTS = -1;
-    /** Of the kernel; one byte ends it. */
+    /** The kernel's limit, without the terminating zero. */
     private static final int MAX_SOCKET_PATH = 107;
     private static final String NO_MANAGER =
             "This node is not a swarm manager. Worker nodes can't be used to view or modify"
@@ -69,7 +73,7 @@ final class AgentAdminServer implements AutoCloseable {
     private final Path socket;
     private final Server server;
 
-    /** A door that is not open yet. */
+    /** Creates the server without starting it. */
     AgentAdminServer(DataDirectory directory, Leaving leaving) {
         socket = directory.resolve(SOCKET);
         QueuedThreadPool threads = new QueuedThreadPool(PLATFORM_THREADS, 1);
@@ -89,14 +93,16 @@ final class AgentAdminServer implements AutoCloseable {
         server.setStopTimeout(LAST_ANSWER.toMillis());
     }
 
-    /** Opens it. An agent that can't do so runs all the same: it only can't be told to leave from here. */
+    /**
+     * Starts listening. Best effort: without the socket the agent still runs, but cannot receive a local leave request.
+     */
     void start() {
         if (socket.toString().length() > MAX_SOCKET_PATH) {
             log.warn("No {}: its path is longer than {} characters", socket, MAX_SOCKET_PATH);
             return;
         }
         try {
-            // The directory is locked by this agent, so whoever made the file is dead.
+            // This agent holds the directory's lock, so an existing file is stale.
             Files.deleteIfExists(socket);
             server.start();
             Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw----"));
@@ -162,7 +168,10 @@ final class AgentAdminServer implements AutoCloseable {
             return true;
         }
 
-        /** The detail says that asking again soon is in vain. */
+        /**
+         * Builds the error for an unresponsive manager. The {@code QuorumLost} detail signals to the client that a
+         * quick retry is pointless.
+         */
         private static byte[] absent(String message) {
             JsonObject detail = new JsonObject();
             detail.addProperty("type", QuorumLost.getDescriptor().getFullName());

@@ -22,23 +22,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How an agent becomes one of the cluster's: by the certificate in its data directory, or the key of one whose time is over, else with a token, else
- * by the manager that is being started on the same directory.
+ * Obtains the agent's credentials. Tries, in order: the certificate in the data directory, the key of an expired
+ * certificate, a join token, and a manager that is starting on the same directory.
  */
 record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, List<String> join, Optional<JoinToken> token) {
 
     private static final Logger log = LoggerFactory.getLogger(AgentEnrolment.class);
 
-    /** An agent waits for its managers as long as it takes. */
+    /** Effectively unlimited: an agent waits for its managers indefinitely. */
     private static final Duration EVER = Duration.ofDays(3650);
     private static final Duration MANAGER_STARTS = Duration.ofSeconds(10);
     private static final Duration LOOK = Duration.ofMillis(100);
 
     /**
-     * Waits until the node has a certificate.
+     * Blocks until the node has a certificate.
      *
-     * @param managers that are known, HOST:PORT; at least one
-     * @throws EnrolmentRefusedException if it gets none
+     * @param managers the known managers as HOST:PORT; at least one
+     * @throws EnrolmentRefusedException if the node cannot get a certificate
      */
     JoinResult enter(List<String> managers) throws EnrolmentRefusedException, IOException, InterruptedException {
         CredentialFile file = new CredentialFile(directory);
@@ -65,7 +65,7 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
         return new JoinRequest(directory, nodeId, nodeName, Optional.of(NodeRole.WORKER), shown, join).join(EVER);
     }
 
-    /** That of a manager which is being started on the same directory. */
+    /** Waits for the credentials written by a manager that is starting on the same directory. */
     private Credentials ofManager(CredentialFile file)
             throws EnrolmentRefusedException, IOException, InterruptedException {
         log.info("No certificate and no token: waiting for a manager that is started on {}", directory.path());
@@ -82,8 +82,8 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
     }
 
     /**
-     * Makes the directory one that belongs to no cluster: this node has left, and joins as another one. A manager of the same node has
-     * its time to end first.
+     * Deletes the node's credentials and id after it has left, so that it joins as a new node next time. First waits
+     * for the node's manager, if any, to exit.
      */
     void forget() throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(MANAGER_STARTS);

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.CommandLine;
 
-/** `mure agent`. Containers go on however it ends. */
+/** Entry point of {@code mure agent}. Containers keep running no matter how the agent exits. */
 public final class AgentMain {
 
     static final int FAILED = 1;
@@ -33,7 +33,7 @@ public final class AgentMain {
     public static void main(String[] args) {
         FatalErrors.endTheProcess();
         logOneWay();
-        // The JDK has fast code for this curve, and the signatures use it too.
+        // The JDK has an optimized implementation of this curve, and the signatures use it too.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
         int code = FAILED;
         try {
@@ -42,23 +42,23 @@ public final class AgentMain {
             System.err.println("mure agent: ended by a bug");
             e.printStackTrace();
         } finally {
-            // Not exit(): a signal's shutdown hook may be waiting for this thread.
+            // Not exit(): after a signal, the shutdown hook may be waiting for this thread.
             Runtime.getRuntime().halt(code);
         }
     }
 
-    /** Some libraries log by the JDK's own logger. */
+    /** Redirects {@code java.util.logging}, which some libraries use, to SLF4J. */
     private static void logOneWay() {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
     }
 
-    /** Its flags and exit codes. The command line client makes completion and manual of them. */
+    /** Returns the agent's flags and exit codes, from which the CLI generates shell completion and the manual. */
     public static CommandLine commandLine() {
         return new CommandLine(new AgentOptions(Map.of()));
     }
 
-    /** Runs until the end and answers with the exit code. */
+    /** Runs the agent until it stops, and returns the exit code. */
     static int run(String[] args, Map<String, String> environment, PrintStream out, PrintStream err) {
         AgentOptions options = new AgentOptions(environment);
         CommandLine parser = new CommandLine(options);
@@ -82,7 +82,7 @@ public final class AgentMain {
     }
 
     private static int supervise(AgentOptions options, PrintStream err) {
-        // Before the first logger is made: its pattern has it.
+        // Must be set before the first logger is created, because the log pattern contains it.
         System.setProperty("mure.node", options.name());
         Path dataDir = options.dataDir();
         try {
@@ -116,7 +116,7 @@ public final class AgentMain {
         }
     }
 
-    /** An agent that has none runs its tasks all the same. */
+    /** Opens the node's Docker socket. Best effort: an agent without the socket still runs its tasks. */
     private static Optional<DockerSocket> openSocket(DataDirectory directory, AgentOptions options) {
         if (options.engineSocket().isEmpty() && !DockerSocket.isFromSystemd(System.getenv())) {
             return Optional.empty();

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command line of `mure agent`. */
+/** Command-line options of {@code mure agent}. */
 @Command(name = "mure agent", mixinStandardHelpOptions = true, sortOptions = false,
         usageHelpAutoWidth = true, description = "Runs the containers of this node for the cluster that it joins.",
         exitCodeListHeading = "%nExit codes:%n", exitCodeList = {
@@ -141,7 +141,7 @@ final class AgentOptions {
         this.environment = environment;
     }
 
-    /** Checks what the parser can't. */
+    /** Performs the checks that the parser cannot. */
     void validate() {
         for (String address : join) {
             if (NodeAddress.parse(address).isEmpty()) {
@@ -185,7 +185,7 @@ final class AgentOptions {
         }
     }
 
-    /** What the node has a number of. */
+    /** Returns the generic resources declared for the node. */
     List<GenericResource> genericResources() {
         try {
             return DeclaredResources.parse(genericResources);
@@ -195,7 +195,7 @@ final class AgentOptions {
         }
     }
 
-    /** For connections that are open when the agent is stopped. */
+    /** Returns how long connections that are open when the agent stops may continue. */
     Duration keepConnections() {
         String said = keepConnections != null
                 ? keepConnections
@@ -216,7 +216,7 @@ final class AgentOptions {
                         Path.of(System.getProperty("user.home", "/")));
     }
 
-    /** Where the agent keeps what no manager has to do with. */
+    /** Returns the directory for state that the agent does not share with a manager. */
     Path stateDir() {
         return stateDir != null ? stateDir : dataDir().resolve(StateDirectory.USUAL);
     }
@@ -229,7 +229,7 @@ final class AgentOptions {
         return List.copyOf(join);
     }
 
-    /** Where other agents find this one. */
+    /** Returns the addresses at which other agents reach this agent. */
     TunnelOptions door() {
         Optional<String> said = Optional.ofNullable(advertise);
         Optional<NodeAddress> whole = said.flatMap(NodeAddress::parse);
@@ -237,12 +237,12 @@ final class AgentOptions {
                 whole.map(NodeAddress::port), Optional.ofNullable(listen).flatMap(NodeAddress::parse));
     }
 
-    /** The join token, where one was given. */
+    /** Returns the join token, if one was given. */
     Optional<JoinToken> token() {
         return JoinTokenOption.find(Optional.ofNullable(token), Optional.ofNullable(tokenFile), environment);
     }
 
-    /** In percent of the disk; 0 = never. */
+    /** Returns the disk usage, in percent, at which images are removed; 0 for never. */
     int imageCleanup() {
         return imageCleanup.equals(OFF) ? 0 : Integer.parseInt(imageCleanup);
     }
@@ -251,7 +251,10 @@ final class AgentOptions {
         return runtime;
     }
 
-    /** Opens the chosen runtime; its state is below {@code state}. An engine behind a port may be on another machine. */
+    /**
+     * Opens the selected runtime, which stores its state under {@code state}. An engine reached over TCP may be on
+     * another host.
+     */
     ContainerRuntime openRuntime(Path state, String nodeId, Optional<DockerSocket> socket) throws IOException {
         return switch (runtime) {
             case docker -> new DockerRuntime(findable(dockerHost()), DockerLogins.of(environment),
@@ -265,21 +268,24 @@ final class AgentOptions {
         };
     }
 
-    /** The engine's socket, if it has one on this machine. */
+    /** Returns the engine's Unix socket; empty if there is none on this host. */
     Optional<Path> engineSocket() {
         return runtime == RuntimeName.docker && !dockerHost().startsWith(TCP)
                 ? Optional.of(Path.of(URI.create(dockerHost()).getPath()))
                 : Optional.empty();
     }
 
-    /** Of the container engine, if tasks are containers. */
+    /** Opens the container engine's networks; empty if tasks are not containers. */
     Optional<DockerNetworks> openNetworks() throws IOException {
         return runtime == RuntimeName.docker
                 ? Optional.of(new DockerNetworks(findable(dockerHost())))
                 : Optional.empty();
     }
 
-    /** Beside what else is the agent's own: whoever can write there has it run what he likes. */
+    /**
+     * Returns the image directory. It defaults to the location of the agent's private state, because write access to it
+     * allows running arbitrary code as the agent.
+     */
     private Path images() {
         if (images != null) {
             return images;
@@ -308,7 +314,10 @@ final class AgentOptions {
         return NodeAddress.parse(engine.substring(TCP.length()).replaceFirst("/.*", ""));
     }
 
-    /** The library takes no names with underscores, which containers have: such a one is looked up here. */
+    /**
+     * Resolves a host name that contains an underscore, as container names may, because the Docker library rejects such
+     * names.
+     */
     private static String findable(String engine) throws IOException {
         if (!engine.startsWith(TCP) || engine.indexOf('_') < 0) {
             return engine;

@@ -13,17 +13,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life of this process: that of its agent, until a signal or the end of its service, and then that of the connections which the agent passed
- * on. Belongs to the thread that ends the process.
+ * Lifecycle of the agent process: runs the agent until a signal arrives or its systemd service stops, then drains the
+ * proxied connections. Must be used by the thread that exits the process.
  */
 final class AgentProcess {
 
     private static final Logger log = LoggerFactory.getLogger(AgentProcess.class);
 
-    /** For all but connections to published ports, and for these too when the node has left. */
+    /**
+     * Maximum time for everything to stop except connections to published ports. Applies to those too if the node has
+     * left the swarm.
+     */
     private static final Duration END = Duration.ofSeconds(5);
 
-    /** So many may go on beside the agents after them: each keeps the memory of one. */
+    /**
+     * Maximum number of processes that drain alongside their successors, because each holds the memory of a whole
+     * agent.
+     */
     private static final int MOST_REMAINING = 4;
 
     private final DataDirectory directory;
@@ -33,14 +39,19 @@ final class AgentProcess {
     private final Thread main = Thread.currentThread();
     private final CountDownLatch ended = new CountDownLatch(1);
 
-    /** @param keepConnections for which it goes on at most when a signal has ended the agent */
+    /**
+     * @param drainTimeout maximum time for which the process keeps serving open connections after a signal has stopped
+     *     the agent
+     */
     AgentProcess(DataDirectory directory, Agent agent, Duration keepConnections) {
         this.directory = directory;
         this.agent = agent;
         this.keepConnections = keepConnections;
     }
 
-    /** @param lock of the data directory, which the next agent gets before the last connections have ended */
+    /**
+     * @param lock the data directory's lock; released before draining, so that the next agent can start
+     */
     void run(FileLock lock) throws WrongClusterException, EnrolmentRefusedException, IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(this::endBySignal, "agent-signal"));
         shell.follow(this::endAgent);
@@ -66,7 +77,7 @@ final class AgentProcess {
         }
     }
 
-    /** Held until it is closed; empty if none is free. */
+    /** Acquires one of the locks that limit the number of draining processes; empty if all are taken. */
     static Optional<FileLock> placeToRemain(DataDirectory directory) throws IOException {
         for (int place = 1; place <= MOST_REMAINING; place++) {
             Optional<FileLock> lock = directory.lock("remaining-" + place);
@@ -77,7 +88,10 @@ final class AgentProcess {
         return Optional.empty();
     }
 
-    /** The JVM would answer with 128 + signal if this returned before the process has ended by itself. */
+    /**
+     * Shutdown hook. Blocks until the process exits by itself; otherwise the exit code would be 128 + the signal
+     * number.
+     */
     private void endBySignal() {
         endAgent();
         try {
@@ -87,7 +101,7 @@ final class AgentProcess {
         }
     }
 
-    /** In time, whatever still hangs. */
+    /** Interrupts the agent, and halts the process if the agent does not stop in time. */
     private void endAgent() {
         main.interrupt();
         try {

@@ -10,12 +10,15 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the container engine again and again whether it is there, so that the cluster can be told when it is not. */
+/** Polls the container engine, so that an outage can be reported to the cluster. */
 final class EngineMonitor implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(EngineMonitor.class);
 
-    /** To say who it is Docker's engine starts other programs. One that was out of reach is asked at once. */
+    /**
+     * Most polls only ping, because Docker spawns other processes to describe itself. An engine that was unreachable is
+     * described immediately.
+     */
     private static final int LOOKS_BETWEEN_DESCRIPTIONS = 15;
 
     private final ContainerRuntime runtime;
@@ -37,17 +40,17 @@ final class EngineMonitor implements AutoCloseable {
         return watch;
     }
 
-    /** Waits until it is known whether the engine is there, but not for an engine that keeps silent. */
+    /** Waits for the result of the first poll, but at most for the timeout, because the engine may hang. */
     void awaitFirstLook(Duration timeout) throws InterruptedException {
         boolean _ = firstLook.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** What is wrong with it, in one line; empty if it answers. */
+    /** Returns a one-line description of the engine's problem; empty if the engine responds. */
     String trouble() {
         return trouble;
     }
 
-    /** The engine as it was when it answered last: an upgrade may make another one of it. Empty before the first answer. */
+    /** Returns the engine's most recent description, which an upgrade may change; empty before the first response. */
     Optional<RuntimeDescription> engine() {
         return engine;
     }

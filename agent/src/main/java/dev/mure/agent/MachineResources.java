@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What this machine has. */
+/** Detects the CPU and memory capacity of this host. */
 final class MachineResources {
 
     private static final Pattern MEM_TOTAL = Pattern.compile("(?m)^MemTotal:\\s+([0-9]+) kB$");
@@ -17,7 +17,7 @@ final class MachineResources {
         return Runtime.getRuntime().availableProcessors() * 1_000_000_000L;
     }
 
-    /** 0 when it can't be told. */
+    /** Returns the total memory; 0 if unknown. */
     static long memoryBytes() {
         try {
             Matcher matcher = MEM_TOTAL.matcher(Files.readString(Path.of("/proc/meminfo")));

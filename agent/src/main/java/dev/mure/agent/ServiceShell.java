@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shell that systemd started, where it stays as this process' parent. It is the service's main process, so that the service can end, and
- * start again, while this process still passes on connections.
+ * The shell that systemd started, if it stays as the parent of this process. The shell is the service's main process,
+ * so that the service can stop and restart while this process is still draining connections.
  */
 final class ServiceShell {
 
@@ -16,7 +16,10 @@ final class ServiceShell {
 
     private final Optional<String> process = Optional.ofNullable(System.getProperty("mure.shell"));
 
-    /** @param end done when the service is to end, and when the shell was killed */
+    /**
+     * @param callback called when the service is asked to stop or the shell is killed; both close this process's
+     *     standard input
+     */
     void follow(Runnable end) {
         if (process.isPresent()) {
             Thread.ofPlatform().name("service-shell").daemon().start(() -> {
@@ -34,7 +37,10 @@ final class ServiceShell {
         }
     }
 
-    /** The service has ended, whatever this process still does. Of a shell that was killed somebody else may have the number. */
+    /**
+     * Makes the shell exit, which stops the service while this process continues. Only signals the parent process,
+     * because the PID of a killed shell may have been reused.
+     */
     void end() {
         process.filter(ServiceShell::isParent).ifPresent(shell -> {
             try {

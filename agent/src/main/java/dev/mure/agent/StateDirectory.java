@@ -7,17 +7,19 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /**
- * Where an agent keeps what is its own. An agent that runs as root beside a manager that does not must not keep it in their common directory:
- * whom a directory belongs to can exchange what root runs from it.
+ * The directory for an agent's private state. An agent that runs as root alongside an unprivileged manager must not use
+ * their shared data directory, because the owner of a directory can replace the files that root executes from it.
  */
 final class StateDirectory {
 
-    /** Its name in the data directory. */
+    /** Name of the default state directory within the data directory. */
     static final String USUAL = "agent";
 
     private StateDirectory() {}
 
-    /** Makes it if it is not there, out of the one in the data directory if there is one. */
+    /**
+     * Creates the state directory if it is missing, by moving the default one out of the data directory if that exists.
+     */
     static Path open(Path dataDir, Path state) throws IOException {
         Path before = dataDir.resolve(USUAL).toAbsolutePath().normalize();
         Path wanted = state.toAbsolutePath().normalize();
@@ -26,7 +28,7 @@ final class StateDirectory {
         }
         if (!Files.exists(wanted) && Files.isDirectory(before, LinkOption.NOFOLLOW_LINKS)) {
             Files.move(before, wanted);
-            // Tasks that run since then write down their end by the path that they were started with.
+            // Tasks that are already running record their exit under the path that they were started with.
             Files.createSymbolicLink(before, wanted);
         }
         Files.createDirectories(wanted,

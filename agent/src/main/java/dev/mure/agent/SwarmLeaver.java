@@ -13,19 +13,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How this agent leaves the swarm. It asks a manager, which replaces the node's tasks and orders them to stop, and goes on as usual until
- * none is left; only then it ends. Without managers it stays, unless it is forced: then it stops its tasks by itself.
+ * Makes this agent leave the swarm. Notifies a manager, which replaces the node's tasks and sets their desired state to
+ * SHUTDOWN; the agent works as usual until no task is left, and only then exits. If no manager is reachable, the agent
+ * stays unless forced, in which case it stops its tasks itself.
  */
 final class SwarmLeaver implements Leaving {
 
-    /** A manager of the cluster. */
+    /** Sends the leave request to any of the cluster's managers. */
     interface Managers {
 
         /**
-         * Tells one that this agent leaves.
+         * Notifies a manager that this agent is leaving.
          *
-         * @param ended it serves no longer
-         * @throws IOException with one line, if none was told
+         * @param stopped true if the agent has stopped serving
+         * @throws IOException with a one-line reason if no manager could be notified
          */
         LeaveClusterResponse leave(boolean ended) throws IOException;
     }
@@ -33,9 +34,9 @@ final class SwarmLeaver implements Leaving {
     private static final Logger log = LoggerFactory.getLogger(SwarmLeaver.class);
 
     private static final Duration LOOK = Duration.ofMillis(100);
-    /** How long whoever asked waits for the end; it comes also later. */
+    /** Maximum time that the caller waits for the node to drain. Leaving continues after that. */
     private static final Duration ANSWER = Duration.ofSeconds(7);
-    /** Without managers it waits so long for them when its own tasks have ended. */
+    /** Time without a response from any manager after which the agent leaves anyway, once its tasks have exited. */
     private static final Duration LAST_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration CONTAINERS_GO = Duration.ofSeconds(20);
 
@@ -47,9 +48,9 @@ final class SwarmLeaver implements Leaving {
     private volatile boolean alone;
 
     /**
-     * Of an agent that stays for now.
+     * Creates a leaver that has not started leaving.
      *
-     * @param endSession called when nothing is left to be done in a session
+     * @param endSession called when the session is no longer needed
      */
     SwarmLeaver(TaskRegistry tasks, Managers managers, Runnable endSession) {
         this.tasks = tasks;
@@ -74,7 +75,7 @@ final class SwarmLeaver implements Leaving {
         boolean _ = empty.await(ANSWER.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /** The cluster knows that this node leaves. */
+    /** Starts draining the node, once the cluster has recorded that it is leaving. Idempotent. */
     void begin() {
         if (begun.compareAndSet(false, true)) {
             log.info("This node leaves the swarm: its tasks are stopped");
@@ -82,7 +83,7 @@ final class SwarmLeaver implements Leaving {
         }
     }
 
-    /** Whether nothing is left to be done in a session. */
+    /** True once the node is drained and the session is no longer needed. */
     boolean isEmpty() {
         return empty.getCount() == 0;
     }
@@ -115,7 +116,7 @@ final class SwarmLeaver implements Leaving {
         }
     }
 
-    /** Has the containers removed and the node shown as one that has left. Called when the session has ended. */
+    /** Reports the node as having left, and removes its containers. Called after the session has closed. */
     void finish() throws InterruptedException {
         try {
             LeaveClusterResponse _ = managers.leave(true);

@@ -33,13 +33,15 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What tasks of this node have of networks: addresses and names in them, and the ports that their engine takes. */
+/**
+ * Provides networking for this node's tasks: overlay addresses, DNS, and the host ports that the engine binds for them.
+ */
 final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskNetworking.class);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    /** Each change costs a new session with the managers. */
+    /** Long, because each change of the membership requires a new session with the managers. */
     private static final Duration LOOK = Duration.ofMinutes(1);
     private static final Duration FIRST_LOOK = Duration.ofSeconds(5);
 
@@ -47,7 +49,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     private final NodeNetworks networks;
     private final DnsServer names = new DnsServer();
-    /** An agent that manages no containers leaves its machine's rules alone. */
+    /** Empty for an agent that manages no containers, which leaves the host's firewall rules untouched. */
     private final Optional<PortRules> portRules;
     private final Optional<AttachedContainerWatcher> containers;
     private volatile Optional<Node> node = Optional.empty();
@@ -57,7 +59,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     private final CountDownLatch firstLook = new CountDownLatch(1);
     private final Thread looking = Thread.ofVirtual().name("network-membership").unstarted(this::look);
 
-    /** Changes nothing yet. */
+    /** Creates the components without changing anything on the host. */
     TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKey) {
         networks = new NodeNetworks(new NodeNetworks.Settings(nodeId, meshKey, this::port),
                 HostCommandRunner.ofThisMachine(), engine);
@@ -70,7 +72,10 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         return node.orElseThrow().traffic.port();
     }
 
-    /** To be called before there are tasks, which need this to be made. */
+    /**
+     * Starts polling the network membership. Must be called before any task exists; the task registry cannot be a
+     * constructor argument because it depends on this object.
+     */
     void begin(TaskRegistry tasks, IngressProxy traffic) throws InterruptedException {
         node = Optional.of(new Node(tasks, traffic));
         looking.start();
@@ -106,17 +111,17 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         });
     }
 
-    /** The plain containers in attachable networks; empty while they are unknown. Does not block. */
+    /** Returns the standalone containers in attachable networks; empty while they are unknown. Does not block. */
     Optional<AttachedContainers> containers() {
         return containers.flatMap(AttachedContainerWatcher::current);
     }
 
-    /** What tasks answer to clients. */
+    /** Returns the path by which tasks' replies to client addresses reach the agent. */
     TransparentReturnPath answers() {
         return portRules.<TransparentReturnPath>map(rules -> rules).orElse(TransparentReturnPath.NONE);
     }
 
-    /** Whether that is wanted and can't be. */
+    /** True if the agent manages port rules but this host cannot provide the transparent return path. */
     boolean lacksAnswers() {
         return portRules.filter(rules -> !rules.canBringAnswers()).isPresent();
     }
@@ -138,7 +143,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         return new NetworkAttachments(attachments, networks.nameServers());
     }
 
-    /** Prepares a network for a container that is not a task, and returns the engine's name for it. */
+    /** Prepares a network for a container that is not a task, and returns the engine's name for the network. */
     String ensureBridge(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException {
         if (firstLook.getCount() == 0 && !membership.getTrouble().isEmpty()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
@@ -153,10 +158,12 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         networks.meshAddress().ifPresent(names::listenAt);
     }
 
-    /** A task of this node asks for names before others are sent to it. */
+    /**
+     * Rebuilds the DNS table. Includes this node's tasks, because they send queries before they appear in any route.
+     */
     private synchronized void name() {
         RouteTable now = routes;
-        // A container of this node sends queries before the managers know of it.
+        // A container on this node sends queries before it has been reported to the managers.
         List<Route> all = new ArrayList<>(now.services().values());
         containers().ifPresent(own -> all.add(Route.newBuilder().setContainers(own).build()));
         names.follow(DnsTable.of(now.mesh(), all,
@@ -173,12 +180,12 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         networks.changed();
     }
 
-    /** What the cluster is told of it. Does not block. */
+    /** Returns the network membership that is reported to the cluster. Does not block. */
     NetworkMembership membership() {
         return membership;
     }
 
-    /** The agent is about to end, and takes no new connections to published ports. */
+    /** Stops accepting connections to published ports, before the agent exits. */
     void closePorts() throws InterruptedException {
         if (node.isPresent()) {
             IngressProxy traffic = node.get().traffic;
@@ -190,7 +197,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
         }
     }
 
-    /** The node has left, and its tasks are gone. */
+    /** Removes the networks and port rules from the host, after the node has left and its tasks are gone. */
     void leave() throws InterruptedException {
         networks.leave();
         if (portRules.isPresent()) {

@@ -1,8 +1,9 @@
 /**
- * The program that runs on every node: it joins a cluster, keeps the containers that the cluster assigned to the node and says how they are.
+ * The agent, which runs on every node: joins a cluster, runs the containers assigned to the node, and reports their
+ * status.
  *
- * <p>This package reads the command line and puts the parts together: {@link dev.mure.agent.session} talks to the managers,
- * {@link dev.mure.agent.task} supervises, {@link dev.mure.agent.runtime} runs containers.
+ * <p>This package parses the command line and wires up the components: {@link dev.mure.agent.session} communicates with
+ * the managers, {@link dev.mure.agent.task} supervises tasks, and {@link dev.mure.agent.runtime} runs containers.
  */
 @NullMarked
 package dev.mure.agent;

@@ -48,7 +48,7 @@ class AgentAdminServerTest {
         }
     }
 
-    /** An agent ends as soon as it has left. */
+    /** An agent exits as soon as it has left the cluster. */
     @Test
     void whoAskedForItHearsThatTheNodeHasLeft() throws Exception {
         CountDownLatch asked = new CountDownLatch(1);

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The arrows between the packages. */
+/** Checks the dependencies between the agent's packages. */
 class AgentArchitectureTest {
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
@@ -68,7 +68,7 @@ class AgentArchitectureTest {
         slices().matching("dev.mure.agent.runtime.docker.(**)").should().beFreeOfCycles().check(CLASSES);
     }
 
-    /** More is not found again. */
+    /** Larger packages are hard to navigate. */
     @Test
     void packagesStaySmall() {
         Map<String, Long> files = CLASSES.stream()

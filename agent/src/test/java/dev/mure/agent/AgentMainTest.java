@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The command line, and the agent as a process of its own. */
+/** Tests the command line, and the agent as a separate process. */
 @Order(1)
 @Timeout(300)
 @Tag("ci")
@@ -145,7 +145,7 @@ class AgentMainTest {
         }
     }
 
-    /** This manager never says which managers there are. */
+    /** The fake manager never sends the list of managers. */
     @Test
     void anAgentThatIsKilledRightAfterItJoinedFindsItsWayBack() throws Exception {
         Files.createDirectories(directory.resolve("images"));
@@ -161,7 +161,7 @@ class AgentMainTest {
         }
     }
 
-    /** A machine often has one disk for all, so there is no room for temporary files either. */
+    /** A host often has a single disk, so there is no space for temporary files either. */
     @Test
     void anAgentStartsOnAFullDiskAndWhatRunsGoesOn() throws Exception {
         assumeTrue(TmpfsDisk.isPossible(), "needs root");
@@ -196,7 +196,7 @@ class AgentMainTest {
         }
     }
 
-    /** The program needs a while until it listens; whoever asks before that waits. */
+    /** The process takes a while to start listening; clients that connect earlier wait. */
     @Test
     void aPublishedPortLeadsToATask() throws Exception {
         Path image = Files.createDirectories(directory.resolve("images/box/1"));

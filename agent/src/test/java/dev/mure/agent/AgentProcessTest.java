@@ -15,7 +15,7 @@ class AgentProcessTest {
     @TempDir
     Path dir;
 
-    /** A service may be restarted again and again while clients keep their connections. */
+    /** The agent's service may be restarted repeatedly while clients keep their connections open. */
     @Test
     void fourProcessesAtMostGoOnWithoutTheirAgents() throws Exception {
         DataDirectory directory = DataDirectory.open(dir);

@@ -19,7 +19,10 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What agents of released builds have on their disks opens whole. {@code store.sh} of the manager's tests made it. */
+/**
+ * Checks that the on-disk data of released agent versions can be read in full. The fixture was created by
+ * {@code store.sh} in the manager's tests.
+ */
 class AgentStoredFormatsTest {
 
     private static final String CLUSTER = "3165lt8dfk0kzo4o070kikeka";

@@ -7,10 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The unit file for systemd in the manual. */
+/** Checks the systemd unit file in the manual. */
 class DocumentedUnitTest {
 
-    /** By default systemd ends all processes of a unit, and the unit when one of them ran out of memory. */
+    /**
+     * By default systemd kills all processes of a unit when it stops, and stops the unit when one of them runs out of
+     * memory.
+     */
     @Test
     void tasksOutliveARestartOfTheAgentsUnit() throws IOException {
         String manual = Files.readString(Path.of("../docs/install.md"));

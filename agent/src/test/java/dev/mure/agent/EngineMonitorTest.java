@@ -30,13 +30,17 @@ class EngineMonitorTest {
                 .hasSizeBetween(2, 4);
     }
 
-    /** An upgrade may have made another one of it. */
+    /** The engine may have been upgraded in the meantime. */
     @Test
     void oneThatWasOutOfReachIsAskedAtOnce() throws InterruptedException {
         assertThat(firstQuestions(6, 4)).endsWith("ping", "describe", "ping");
     }
 
-    /** @param unanswered number of the question that gets no answer, from 1 */
+    /**
+     * Returns the names of the monitor's first calls to the runtime.
+     *
+     * @param failingCall the 1-based number of the call that fails; 0 for none
+     */
     private List<String> firstQuestions(int count, int unanswered) throws InterruptedException {
         AtomicInteger number = new AtomicInteger();
         ContainerRuntime runtime = (ContainerRuntime) Proxy.newProxyInstance(getClass().getClassLoader(),

@@ -6,7 +6,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
-/** A program that listens where its environment says, and greets. */
+/** A test program that listens on the port in {@code PORT} and sends a greeting to every client. */
 final class PortProgram {
 
     private PortProgram() {}

@@ -22,7 +22,7 @@ class StateDirectoryTest {
 
         assertThat(StateDirectory.open(data, state)).isEqualTo(state);
         assertThat(state.resolve("cluster")).hasContent("cluster=c");
-        // As the shim of a task does it that was started before.
+        // Writes to the old path, like the shim of a task that was started earlier.
         Files.writeString(data.resolve("agent/process/task/exit"), "0\n");
         assertThat(state.resolve("process/task/exit")).hasContent("0");
 

@@ -7,7 +7,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A file system in memory, which a test can fill. Needs root. */
+/** A small tmpfs that a test can fill. Requires root. */
 public final class TmpfsDisk implements AutoCloseable {
 
     private static final int BYTES = 8 << 20;
@@ -18,19 +18,19 @@ public final class TmpfsDisk implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** Whether this process may make one. */
+    /** True if this process may mount a tmpfs. */
     public static boolean isPossible() {
         return System.getProperty("user.name", "").equals("root");
     }
 
-    /** What is in that directory from now on lies on it. */
+    /** Mounts a tmpfs at the given directory. */
     public static TmpfsDisk mount(Path directory) throws IOException {
         Files.createDirectories(directory);
         run("mount", "-t", "tmpfs", "-o", "mode=700,size=" + BYTES, "tmpfs", directory.toString());
         return new TmpfsDisk(directory);
     }
 
-    /** Leaves no room on it. */
+    /** Uses up all free space. */
     public void fill() {
         try (OutputStream out = Files.newOutputStream(ballast())) {
             for (int written = 0; written <= BYTES; written += 4096) {
@@ -41,7 +41,7 @@ public final class TmpfsDisk implements AutoCloseable {
         }
     }
 
-    /** Makes the room free again. */
+    /** Frees the space that {@link #fill} used. */
     public void free() throws IOException {
         Files.delete(ballast());
     }
@@ -50,10 +50,10 @@ public final class TmpfsDisk implements AutoCloseable {
         return directory.resolve("ballast");
     }
 
-    /** What lies on it is gone. */
+    /** Unmounts the file system, discarding its content. */
     @Override
     public void close() throws IOException {
-        // Lazily: what runs there may not have ended yet.
+        // Unmount lazily: processes that use it may not have exited yet.
         run("umount", "-l", directory.toString());
     }
 

@@ -12,27 +12,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Asks other name servers, in the asker's own words. */
+/** Forwards queries unchanged to upstream name servers. */
 final class DnsForwarder {
 
-    /** After it the next server is asked too. */
+    /** Time without a response after which the next server is queried in parallel. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private final Duration deadline;
     private final int maxWaiting;
     private final AtomicInteger waiting = new AtomicInteger();
 
-    /** @param maxWaiting how many questions at once; each has a socket */
+    /**
+     * @param maxInFlight maximum number of concurrent queries; each uses a socket
+     */
     DnsForwarder(Duration deadline, int maxWaiting) {
         this.deadline = deadline;
         this.maxWaiting = maxWaiting;
     }
 
     /**
-     * The first good answer, else a bad one, else none.
+     * Returns the first definitive response, otherwise an error response, otherwise empty.
      *
-     * @param loop
-     *            on which it completes
+     * @param loop the event loop on which the future completes
      */
     CompletableFuture<Optional<byte[]>> ask(EventLoop loop, List<InetSocketAddress> servers, byte[] query,
             boolean tcp) {
@@ -45,7 +46,7 @@ final class DnsForwarder {
         return errand.answer.whenComplete((_, _) -> waiting.decrementAndGet());
     }
 
-    /** One question on its way. Only its event loop touches it. */
+    /** One query in flight. Confined to its event loop. */
     private final class Errand {
 
         private final EventLoop loop;

@@ -14,22 +14,22 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** A question as it came, and the answers that fit it (RFC 1035, section 4). */
+/** A DNS query as received, with builders for its responses (RFC 1035, section 4). */
 final class DnsRequest {
 
-    /** What any client takes over UDP. */
+    /** Maximum response size that every client accepts over UDP. */
     static final int UDP_LIMIT = 512;
     static final int TCP_LIMIT = 65_535;
 
     private static final int HEADER = 12;
     private static final int IS_RESPONSE = 0x8000;
-    /** 0 is a question. */
+    /** Opcode 0 is a standard query. */
     private static final int OPERATION = 0x7800;
     private static final int AUTHORITATIVE = 0x0400;
     private static final int TRUNCATED = 0x0200;
     private static final int RECURSION_DESIRED = 0x0100;
     private static final int RECURSION_AVAILABLE = 0x0080;
-    /** Stands for the name in the question. */
+    /** Compression pointer to the name in the question section. */
     private static final int ASKED_NAME = 0xC000 | HEADER;
 
     private final byte[] bytes;
@@ -44,19 +44,19 @@ final class DnsRequest {
         this.questionEnd = questionEnd;
     }
 
-    /** Whether it answers that question. */
+    /** True if the message is a response with the query's id. */
     static boolean isResponse(byte[] bytes, byte[] query) {
         return bytes.length >= HEADER && (flags(bytes) & IS_RESPONSE) != 0
                 && bytes[0] == query[0] && bytes[1] == query[1];
     }
 
-    /** Whether a response says what there is or that there is nothing, not that the server has a problem. */
+    /** True if a response is NOERROR or NXDOMAIN rather than a server failure. */
     static boolean isDecided(byte[] response) {
         int code = response[3] & 15;
         return code == DnsResponseCode.NOERROR.intValue() || code == DnsResponseCode.NXDOMAIN.intValue();
     }
 
-    /** Takes no response: two servers could talk for ever. */
+    /** Parses a query. Rejects responses, because two servers could otherwise respond to each other forever. */
     static DnsRequest read(byte[] bytes) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
         if (bytes.length < HEADER || (flags(bytes) & (IS_RESPONSE | OPERATION)) != 0 || in.getUnsignedShort(4) != 1) {
@@ -76,7 +76,7 @@ final class DnsRequest {
         return name;
     }
 
-    /** One record for each address, in any order. */
+    /** Builds a response with one A record per address, in random order. */
     byte[] addresses(List<String> addresses, int limit) {
         List<byte[]> records = new ArrayList<>();
         if (asksFor(DnsRecordType.A)) {
@@ -107,7 +107,7 @@ final class DnsRequest {
                 break;
             }
             out.writeShort(ASKED_NAME).writeShort(kind.intValue()).writeShort(DnsRecord.CLASS_IN);
-            out.writeInt(0); // Nobody may keep it: the next task may have another address.
+            out.writeInt(0); // TTL 0: the next task may have another address.
             out.writeShort(data.length).writeBytes(data);
             written++;
         }

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Finds the answer to each question, here or elsewhere. */
+/** Resolves each query from the local table or by forwarding it upstream. */
 final class DnsResolver {
 
-    /** Askers wait for 5 s, some engines between them and us for 4. */
+    /** Clients time out after 5 s, and some engines that relay their queries after 4 s. */
     private static final Duration DEADLINE = Duration.ofMillis(3_500);
     private static final int MAX_WAITING = 1_000;
 
@@ -21,17 +21,18 @@ final class DnsResolver {
     private final Supplier<List<InetSocketAddress>> others;
     private final DnsForwarder forwarder = new DnsForwarder(DEADLINE, MAX_WAITING);
 
-    /** @param others the name servers for all other names */
+    /**
+     * @param upstreams the name servers for all names outside the cluster
+     */
     DnsResolver(Supplier<DnsTable> names, Supplier<List<InetSocketAddress>> others) {
         this.names = names;
         this.others = others;
     }
 
     /**
-     * Answers, unless the question can't be read or its asker is nobody of ours. Does not block.
+     * Responds to a query, unless it is malformed or its client is in none of the cluster's networks. Does not block.
      *
-     * @param loop
-     *            the asker's
+     * @param loop the event loop of the client's channel
      */
     void answer(EventLoop loop, InetSocketAddress asker, byte[] question, boolean tcp, Consumer<byte[]> reply) {
         DnsRequest query;
@@ -51,7 +52,7 @@ final class DnsResolver {
                                 .accept(answer.orElseGet(() -> query.refusal(DnsResponseCode.SERVFAIL))));
             }
             case DnsResult.Silence _ -> {
-                // On purpose.
+                // Deliberately no response.
             }
         }
     }

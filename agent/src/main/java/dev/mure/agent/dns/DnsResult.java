@@ -2,26 +2,25 @@ package dev.mure.agent.dns;
 
 import java.util.List;
 
-/** What becomes of a question, whichever kind of record it asks for. */
+/** The result of looking up a name, independent of the queried record type. */
 sealed interface DnsResult {
 
-    /** The name leads there; to nothing while a service without virtual IP has no tasks. */
+    /** The addresses of the name; empty for a service that has neither a virtual IP nor tasks. */
     record Addresses(List<String> addresses) implements DnsResult {}
 
-    /** Whose address it is. */
+    /** The host name of an address, for a reverse lookup. */
     record Host(String name) implements DnsResult {}
 
-    /** There is no such name. */
+    /** The name does not exist (NXDOMAIN). */
     record Unknown() implements DnsResult {}
 
     /**
-     * Name servers may know it.
+     * The query is to be forwarded upstream.
      *
-     * @param servers
-     *            IP addresses of those that the asker's service wants to be asked; empty: the machine's own
+     * @param servers IP addresses of the name servers configured for the client's service; empty for the host's own
      */
     record Elsewhere(List<String> servers) implements DnsResult {}
 
-    /** The asker is in no network of ours. */
+    /** The query is to be dropped, because the client is in none of the cluster's networks. */
     record Silence() implements DnsResult {}
 }

@@ -26,14 +26,20 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers questions for names over UDP and TCP. Until it is told {@link DnsTable} it knows nobody, and so answers nobody. */
+/**
+ * Serves DNS over UDP and TCP. Until it gets a {@link DnsTable} it recognizes no client, and therefore drops all
+ * queries.
+ */
 public final class DnsServer implements AutoCloseable {
 
     static final int PORT = 53;
 
     private static final Logger log = LoggerFactory.getLogger(DnsServer.class);
 
-    /** An address may have come, another program may have let go of the port, and the machine may have other name servers. */
+    /**
+     * Polls because an address may appear, another process may release the port, and the host's name servers may
+     * change.
+     */
     private static final Duration LOOK = Duration.ofSeconds(1);
 
     private record Opening(InetSocketAddress address, boolean tcp) {}
@@ -47,30 +53,32 @@ public final class DnsServer implements AutoCloseable {
     private final AtomicBoolean started = new AtomicBoolean();
     private final Semaphore changes = new Semaphore(0);
     private final Thread thread = Thread.ofVirtual().name("name-server").unstarted(this::run);
-    // Only its thread.
+    // Confined to the server's thread.
     private final Set<Opening> open = new HashSet<>();
     private final Set<Opening> failing = new HashSet<>();
 
     private volatile DnsTable names = DnsTable.of(Mesh.getDefaultInstance(), List.of(), List.of());
     private volatile List<InetSocketAddress> machine = List.of();
 
-    /** Does nothing yet. */
+    /** Creates a server that does not listen yet. */
     public DnsServer() {
         this(PORT, new HostResolvers(Path.of("/etc/resolv.conf")));
     }
 
-    /** @param machineServers may block, and is asked again and again */
+    /**
+     * @param hostResolvers supplies the host's name servers; polled repeatedly, and may block
+     */
     DnsServer(int port, Supplier<List<InetSocketAddress>> machineServers) {
         this.port = port;
         this.machineServers = machineServers;
     }
 
-    /** From now on it answers by these. */
+    /** Sets the table from which subsequent queries are resolved. */
     public void follow(DnsTable now) {
         names = now;
     }
 
-    /** Listens there as soon as the machine has that address and nobody else has the port. Again is harmless. Does not block. */
+    /** Listens at the address as soon as the host has it and the port is free. Idempotent; does not block. */
     public void listenAt(String address) {
         InetSocketAddress socket = new InetSocketAddress(InetAddress.ofLiteral(address), port);
         if (wanted.addAll(List.of(new Opening(socket, false), new Opening(socket, true)))) {
@@ -85,7 +93,7 @@ public final class DnsServer implements AutoCloseable {
         return names;
     }
 
-    /** Never ourselves, nor an agent that would ask us: a question could go round for ever. */
+    /** Returns the host's name servers except this server and other agents, which would cause a forwarding loop. */
     private List<InetSocketAddress> others() {
         return machine.stream().filter(server -> !wanted.contains(new Opening(server, false))
                 && AddressRange.parse(server.getAddress().getHostAddress()).filter(names::isOurs).isEmpty()).toList();

@@ -25,37 +25,33 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What names lead to at one moment. Who asks is known by the address, and sees the names of the networks that it is in.
+ * An immutable snapshot of the cluster's DNS names. A client is identified by its address, and sees only the names of
+ * its own networks.
  *
- * @param networks
- *            all of them, ordered by name: of two that know a name the first one counts
- * @param tasks
- *            each known task and plain container, by each of its addresses
- * @param stackServices
- *            the names of services that are in stacks, in lower case
- * @param servers
- *            the name servers that a task of this node asks for all other names, by each of its addresses; those of the machine are not here
- * @param mesh
- *            the nodes' own addresses; empty if there has never been a network
+ * @param networks all networks, ordered by name; if several have a name, the first wins
+ * @param callers every known task and standalone container, by each of its addresses
+ * @param stackServices the lower-case names of services that belong to stacks
+ * @param servers the upstream name servers configured for a task on this node, by each of the task's addresses; does
+ *     not include the host's name servers
+ * @param mesh the range of the nodes' mesh addresses; empty if no network has ever existed
  */
 public record DnsTable(List<NetworkZone> networks, Map<String, Caller> tasks, Set<String> stackServices,
         Map<String, List<String>> servers, Optional<AddressRange> mesh) {
 
     /**
-     * A task or a plain container that sends queries.
+     * A task or a standalone container that sends queries.
      *
-     * @param stack empty if it is in none
-     * @param localGateway whether it reaches the outside through a network that is not the cluster's
+     * @param stack empty if the caller belongs to no stack
+     * @param localGateway true if the caller has external connectivity through a network that is not the cluster's
      */
     record Caller(List<NetworkZone> networks, String stack, boolean localGateway) {}
 
     private static final Pattern REVERSE = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)\\.(\\d+)\\.in-addr\\.arpa");
 
     /**
-     * Names as managers say.
+     * Builds the table from the routes that the managers sent.
      *
-     * @param ownTasks
-     *            those of this node that have addresses: one that stops is in no route, but still asks
+     * @param localTasks this node's tasks that have addresses; a stopping task is in no route but still sends queries
      */
     public static DnsTable of(Mesh mesh, Collection<Route> routes, Collection<Assignment> ownTasks) {
         List<NetworkZone> networks = mesh.getNetworksList().stream()
@@ -113,7 +109,7 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> tasks, Se
                 .orElseGet(() -> otherwise(asker, caller));
     }
 
-    /** Empty if the name is not one of the caller's networks. */
+    /** Returns the addresses of a service name; empty if none of the caller's networks has the name. */
     private Optional<List<String>> resolve(Caller caller, ServiceDnsName query) {
         List<Member> members = first(caller, query, member -> true);
         if (members.isEmpty()) {
@@ -121,7 +117,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> tasks, Se
         }
         if (!caller.stack.isEmpty()) {
             List<Member> own = first(caller, query, member -> member.route().getStack().equals(caller.stack));
-            // A namesake must not stand in for the stack's own service, even if the caller shares no network with that.
+            // A service with the same alias must not replace the stack's own service, even if the caller shares no
+            // network with the latter.
             if (!own.isEmpty()
                     || stackServices.contains(caller.stack.toLowerCase(Locale.ROOT) + "_" + query.service())) {
                 members = own;
@@ -140,14 +137,20 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> tasks, Se
                 .orElse(List.of());
     }
 
-    /** Nothing goes out of an internal network, so no questions do: they could carry data. */
+    /**
+     * Handles a name outside the cluster. A caller with only internal networks gets no forwarding, because queries
+     * could leak data.
+     */
     private DnsResult otherwise(String asker, Caller caller) {
         return !caller.localGateway && caller.networks.stream().allMatch(NetworkZone::internal)
                 ? new DnsResult.Unknown()
                 : new DnsResult.Elsewhere(servers.getOrDefault(asker, List.of()));
     }
 
-    /** A plain container that has just started, or a task that stops on another node, is known by its address alone. */
+    /**
+     * Identifies the client. A standalone container that has just started, or a task that is stopping on another node,
+     * is matched by its subnet alone.
+     */
     private Caller caller(String asker) {
         Caller known = tasks.get(asker);
         return known != null
@@ -157,7 +160,7 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> tasks, Se
                         .toList(), "", false);
     }
 
-    /** Whether only Mure gives such addresses. */
+    /** True if the address is in the mesh or in one of the cluster's networks. */
     boolean isOurs(AddressRange address) {
         return mesh.filter(range -> range.contains(address)).isPresent()
                 || networks.stream().anyMatch(network -> network.range().contains(address));

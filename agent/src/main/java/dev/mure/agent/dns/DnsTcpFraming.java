@@ -4,7 +4,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.LengthFieldPrepender;
 
-/** Over TCP a message follows its length. */
+/** Framing of DNS over TCP: each message is prefixed with its length. */
 final class DnsTcpFraming {
 
     private static final int LENGTH = 2;

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The machine's own name servers, as its {@code /etc/resolv.conf} names them. */
+/** Supplies the host's name servers from {@code /etc/resolv.conf}. */
 public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
 
     private static final Logger log = LoggerFactory.getLogger(HostResolvers.class);
@@ -25,7 +25,7 @@ public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
         this.file = file;
     }
 
-    /** Reads the file; while that fails, they are those of the last time. */
+    /** Reads the file; returns the previous result if reading fails. */
     @Override
     public synchronized List<InetSocketAddress> get() {
         try {
@@ -40,7 +40,7 @@ public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
         return known;
     }
 
-    /** Returns the machine's IPv4 name servers that a container can reach; behind systemd-resolved, its upstream ones. */
+    /** Returns the host's IPv4 name servers that a container can reach; with systemd-resolved, its upstream servers. */
     public static List<String> forContainers() {
         return Stream.of("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
                 .map(file -> read(Path.of(file)).stream().map(InetSocketAddress::getAddress)

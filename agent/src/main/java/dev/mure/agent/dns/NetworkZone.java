@@ -21,19 +21,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The names of one network.
+ * The DNS names of one network.
  *
- * @param services
- *            by name and alias, in lower case; services may share an alias
- * @param containers
- *            addresses of plain containers by name and alias, in lower case
- * @param hosts
- *            names by address
+ * @param services by lower-case name and alias; services may share an alias
+ * @param containers addresses of standalone containers by lower-case name and alias
+ * @param hosts host names by address
  */
 record NetworkZone(String id, AddressRange range, boolean internal, Map<String, List<Member>> services,
         Map<String, Set<String>> containers, Map<String, String> hosts) {
 
-    /** Not every name of a container fits into a DNS response. */
+    /** Not every container name is valid in a DNS response. */
     private static final Pattern HOST_NAME = Pattern.compile("(?=.{1,253}$)[\\w-]{1,63}(\\.[\\w-]{1,63})*");
 
     /** A service in this network. */
@@ -61,7 +58,7 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
         }
     }
 
-    /** Empty if it has no range. */
+    /** Builds the zone of a network; empty if the network has no subnet. */
     static Optional<NetworkZone> of(MeshNetwork network, Collection<Route> routes) {
         return AddressRange.parse(network.getNetwork().getSubnet()).map(range -> {
             NetworkZone names = new NetworkZone(network.getId(), range, network.getNetwork().getInternal(),

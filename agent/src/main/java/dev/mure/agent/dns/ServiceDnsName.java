@@ -8,10 +8,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * One reading of a DNS name as {@code db}, {@code tasks.db}, {@code db.1} or {@code db.1.ID}.
+ * One interpretation of a DNS name: as {@code db}, {@code tasks.db}, {@code db.1} or {@code db.1.ID}.
  *
- * @param service a name or an alias, in lower case
- * @param taskId empty: any task of the slot
+ * @param service a service name or alias, in lower case
+ * @param taskId empty for any task of the slot
  */
 record ServiceDnsName(Kind kind, String service, String slot, String taskId) {
 
@@ -23,7 +23,7 @@ record ServiceDnsName(Kind kind, String service, String slot, String taskId) {
     private static final Pattern SLOT = Pattern.compile("(.+)\\.(\\d+)()");
     private static final Pattern TASK = Pattern.compile("(.+)\\.(\\d+)\\.([^.]+)");
 
-    /** Returns all readings, the literal one first: an alias may contain dots. */
+    /** Returns all interpretations, the literal one first, because an alias may contain dots. */
     static List<ServiceDnsName> of(String name) {
         List<ServiceDnsName> readings = new ArrayList<>(List.of(new ServiceDnsName(Kind.SERVICE, name, "", "")));
         if (name.startsWith(TASKS)) {

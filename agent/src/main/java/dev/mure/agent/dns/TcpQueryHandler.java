@@ -14,7 +14,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connections with any number of questions, each answered when its answer is there. */
+/**
+ * Serves DNS over TCP. A connection may carry any number of queries; each response is sent as soon as it is available.
+ */
 final class TcpQueryHandler extends ChannelInitializer<Channel> {
 
     private static final Logger log = LoggerFactory.getLogger(TcpQueryHandler.class);
@@ -45,7 +47,7 @@ final class TcpQueryHandler extends ChannelInitializer<Channel> {
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf question) {
-            if (!context.channel().isWritable()) { // Who asks on without reading answers would fill our memory.
+            if (!context.channel().isWritable()) { // A client that keeps sending queries without reading the responses would exhaust memory.
                 var _ = context.close();
                 return;
             }

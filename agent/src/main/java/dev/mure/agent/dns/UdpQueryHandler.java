@@ -10,7 +10,7 @@ import java.net.InetSocketAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A packet is a question, and its answer another one. */
+/** Serves DNS over UDP, with one datagram per query and per response. */
 @Sharable
 final class UdpQueryHandler extends SimpleChannelInboundHandler<DatagramPacket> {
 
@@ -30,7 +30,7 @@ final class UdpQueryHandler extends SimpleChannelInboundHandler<DatagramPacket> 
         });
     }
 
-    /** The socket is for all askers, so it stays. */
+    /** Leaves the socket open, because all clients share it. */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         log.warn("A question for a name has no answer", cause);

@@ -19,7 +19,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 
-/** A question to one server. Its socket is its own, so that nobody can guess where to send a false answer. */
+/**
+ * A query to one upstream server. Uses a socket of its own, so that an attacker cannot predict the port for a spoofed
+ * response.
+ */
 final class UpstreamQuery {
 
     private final byte[] query;
@@ -52,7 +55,7 @@ final class UpstreamQuery {
         });
     }
 
-    /** Fails when the server is not there or ends the connection. */
+    /** Returns the response; fails if the server is unreachable or closes the connection. */
     CompletableFuture<byte[]> response() {
         return response;
     }

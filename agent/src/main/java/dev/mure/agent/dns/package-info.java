@@ -1,9 +1,9 @@
 /**
- * The name server of the tasks on this node: services, their tasks and aliases, each as far as the asker's networks go. All other names are asked
- * of the machine's own name servers.
+ * The DNS server for the tasks on this node. Resolves services, their tasks and aliases within the client's networks,
+ * and forwards all other names to the host's name servers.
  *
- * <p>{@link dev.mure.agent.dns.DnsTable} knows what a name leads to, {@link dev.mure.agent.dns.DnsServer} listens,
- * {@link dev.mure.agent.dns.DnsForwarder} asks others.
+ * <p>{@link dev.mure.agent.dns.DnsTable} maps names to addresses, {@link dev.mure.agent.dns.DnsServer} listens, and
+ * {@link dev.mure.agent.dns.DnsForwarder} queries upstream servers.
  */
 @NullMarked
 package dev.mure.agent.dns;

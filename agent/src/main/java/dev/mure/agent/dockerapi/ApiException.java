@@ -15,7 +15,7 @@ final class ApiException extends IOException {
         this.status = status.code();
     }
 
-    /** Repeats the error of a backend. */
+    /** Relays the error response of a backend. */
     ApiException(ProxyResponse error) {
         this(error.status(), error.message());
     }

@@ -21,13 +21,13 @@ import java.util.function.Supplier;
  * The engine or the manager of this node, as an HTTP server at a Unix socket.
  *
  * @param socket empty if the node has no such server
- * @param unreachable the error message for a failed connection
- * @param timedOut the error message for a timeout of the given length
+ * @param unreachableMessage the error message for a failed connection
+ * @param timeoutMessage the error message for a timeout of the given length
  */
 record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Supplier<String> unreachable,
         Function<String, String> timedOut) {
 
-    /** Of a response that is held in memory. Listing 5,000 containers takes about a third of it. */
+    /** Maximum size of a buffered response. A list of 5,000 containers takes about a third of it. */
     private static final int MAX_BODY_BYTES = 32 << 20;
 
     /** A response whose body is still to be read from the channel. */

@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Blocking reads and writes on a Netty channel, for virtual threads. The socket is read only when a reader waits, so a
- * slow reader holds back the peer and at most one socket buffer is queued.
+ * Blocking reads and writes on a Netty channel, for virtual threads. The socket is read only while a reader waits, so a
+ * slow reader applies backpressure to the peer and at most one socket buffer is queued.
  */
 final class BlockingChannel implements AutoCloseable {
 
@@ -48,7 +48,7 @@ final class BlockingChannel implements AutoCloseable {
         END_OF_BODY, END_OF_INPUT
     }
 
-    /** The peer's bytes are not HTTP, or exceed a limit. */
+    /** Thrown if the peer sends invalid HTTP or exceeds a limit. */
     static final class MalformedException extends IOException {
 
         private static final long serialVersionUID = 1L;
@@ -74,7 +74,7 @@ final class BlockingChannel implements AutoCloseable {
         channel.pipeline().addLast(codec).addLast(new Receiver());
     }
 
-    /** Limits each following read and write. */
+    /** Sets the timeout of each subsequent read and write. */
     void setTimeout(Duration timeout) {
         this.timeout = timeout;
     }
@@ -89,7 +89,7 @@ final class BlockingChannel implements AutoCloseable {
         return take() instanceof HttpMessage head ? Optional.of(head) : Optional.empty();
     }
 
-    /** Reads the next part of the current body; empty at its end. */
+    /** Reads the next chunk of the current body; empty at the end of the body. */
     Optional<byte[]> readContent() throws IOException {
         Object next = take();
         if (next == Marker.END_OF_INPUT) {
@@ -123,7 +123,7 @@ final class BlockingChannel implements AutoCloseable {
         }
     }
 
-    /** Writing from the encoder's own context bypasses the encoder. A closed channel has no handlers left. */
+    /** Writes from the encoder's own context, which bypasses the encoder. A closed channel has no handlers left. */
     private void writeRaw(byte[] bytes) throws IOException {
         ChannelHandlerContext encoder = channel.pipeline().firstContext();
         if (encoder == null) {
@@ -187,7 +187,10 @@ final class BlockingChannel implements AutoCloseable {
         return new IOException("the proxy has shut down", cause);
     }
 
-    /** Converts an interrupt, by which a disconnected client cancels its request, and keeps the thread's flag set. */
+    /**
+     * Converts an interrupt, which cancels the request of a disconnected client, to an exception, and restores the
+     * thread's interrupt flag.
+     */
     static InterruptedIOException interrupted() {
         Thread.currentThread().interrupt();
         return new InterruptedIOException("the request was cancelled");
@@ -253,7 +256,10 @@ final class BlockingChannel implements AutoCloseable {
             var _ = channel.eventLoop().schedule(this::probe, PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
 
-        /** A close and a half-close look the same to a reader. An empty write fails only after a close. */
+        /**
+         * Detects a disconnect. A reader cannot distinguish a close from a half-close, but an empty write fails only
+         * after a close.
+         */
         private void probe() {
             if (!channel.isOpen()) {
                 return;

@@ -23,14 +23,14 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The server side of HTTP on one client's connection: reads requests, and frames responses. */
+/** The server side of one client's HTTP connection: reads requests and frames responses. */
 final class ClientConnection {
 
     private static final Logger log = LoggerFactory.getLogger(ClientConnection.class);
 
-    /** Above the kernel's limit for a program's arguments and variables, and the largest config in Base64. */
+    /** Exceeds both the kernel's limit for a process's arguments and environment, and the largest config in Base64. */
     private static final int MAX_BODY_BYTES = 4 << 20;
-    /** Closing while the client still sends would fail its write before it reads the response. */
+    /** Closing while the client is still sending would fail its write before it reads the response. */
     private static final Duration LINGER = Duration.ofSeconds(1);
 
     private final BlockingChannel channel;
@@ -38,20 +38,23 @@ final class ClientConnection {
     private Optional<HttpRequest> current = Optional.empty();
     private boolean keepAlive = true;
     private boolean responding;
-    /** Between a response and the next request. */
+    /** True between a response and the next request. */
     private volatile boolean idle;
 
     ClientConnection(BlockingChannel channel) {
         this.channel = channel;
     }
 
-    /** Reads the next request, with its body unless it is to be tunnelled. Empty when no more will come. */
+    /**
+     * Reads the next request, including its body unless the request is to be tunnelled. Empty if no more requests will
+     * follow.
+     */
     Optional<ProxyRequest> readRequest() throws IOException {
         idle = current.isPresent();
         if (!keepAlive || (idle && shutdown.isDone())) {
             return Optional.empty();
         }
-        // Until the whole request is read, an error response ends the connection.
+        // Until the whole request has been read, an error response closes the connection.
         keepAlive = false;
         responding = false;
         try {
@@ -89,7 +92,7 @@ final class ClientConnection {
         writeHead(message);
     }
 
-    /** Reports an error, or cuts off a response that has already begun. */
+    /** Sends an error response, or closes the connection if a response has already started. */
     void fail(ProxyResponse error) throws IOException {
         if (responding) {
             keepAlive = false;
@@ -98,12 +101,12 @@ final class ClientConnection {
         }
     }
 
-    /** Begins a response whose body follows in parts. Without a length it is the last on this connection. */
+    /** Starts a streamed response. Without a content length it is the last response on this connection. */
     void beginResponse(HttpResponseStatus status, HttpHeaders headers) throws IOException {
         HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, status, headers.copy());
         if (!HttpUtil.isContentLengthSet(head)) {
             keepAlive = false;
-            // docker-py takes a stream that is not chunked for an error.
+            // docker-py treats a stream that is not chunked as an error.
             HttpUtil.setTransferEncodingChunked(head,
                     current.orElseThrow().protocolVersion().equals(HttpVersion.HTTP_1_1));
         }
@@ -126,8 +129,8 @@ final class ClientConnection {
     }
 
     /**
-     * Hands the rest of the connection to the engine, byte for byte, so that upgrades, HTTP/2 and endpoints of future
-     * engines work. The engine sees a half-close only when the client sends one: it cancels the request then.
+     * Tunnels the rest of the connection to the engine byte for byte, so that upgrades, HTTP/2 and endpoints of future
+     * engines work. Forwards a half-close only if the client sends one, because the engine then cancels the request.
      */
     void tunnel(ProxyRequest request, Backend backend) throws IOException {
         try (BlockingChannel engine = backend.connect(new HttpRequestEncoder())) {
@@ -147,7 +150,7 @@ final class ClientConnection {
         }
     }
 
-    /** Lets a request in progress finish, and accepts no further one. May be called from any thread. */
+    /** Lets a request in progress finish and accepts no further requests. May be called from any thread. */
     void shutDown() {
         shutdown.complete(null);
         if (idle) {
@@ -155,7 +158,7 @@ final class ClientConnection {
         }
     }
 
-    /** Registers an action that ends an endless response when the agent exits. */
+    /** Registers a callback that terminates a streaming response when the agent exits. */
     void onShutdown(Runnable action) {
         var _ = shutdown.thenRun(action);
     }

@@ -11,29 +11,32 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Makes the agent the name server of a container in an overlay network. Without a name server of the container's own,
+ * Makes the agent the name server of a container in an overlay network. If a container has no name server of its own,
  * Engine 28 and later forward its queries from the host's namespace, where the agent cannot intercept them.
  */
 final class ContainerDns {
 
     private static final String SERVERS = "Dns";
     private static final String OPTIONS = "DnsOptions";
-    /** The resolver's default. It displaces an {@code ndots} of the host, with which engines forward no short names. */
+    /**
+     * The resolver's default. Setting it overrides the host's {@code ndots} option, with which engines do not forward
+     * short names.
+     */
     private static final List<String> NEUTRAL_OPTIONS = List.of("attempts:2");
     private static final int MAX_SERVERS = 3;
 
     private ContainerDns() {}
 
-    /** Whether a request to create a container leaves the name servers to the engine, and names a network. */
+    /** True if a container create request sets no name servers and references a user-defined network. */
     static boolean isCandidate(JsonObject container) {
         return strings(JsonFields.object(container, "HostConfig"), SERVERS).isEmpty() && !networks(container).isEmpty();
     }
 
     /**
-     * Adds the gateway of the container's first overlay network. A query to the gateway has a source address in that
-     * network, whichever network has the container's default route.
+     * Adds the gateway of the container's first overlay network as name server. A query to the gateway has a source
+     * address in that network, regardless of which network has the container's default route.
      *
-     * @param fallback name servers for the time after the container is disconnected from that network
+     * @param fallback name servers that take over if the container is disconnected from that network
      */
     static void add(JsonObject container, EngineNetworks engine, Supplier<List<String>> fallback) {
         Optional<String> gateway = networks(container).stream()
@@ -51,12 +54,15 @@ final class ContainerDns {
         container.add("HostConfig", host);
     }
 
-    /** A cheap test of a response, before it is parsed. */
+    /** A cheap pre-check that avoids parsing the response. */
     static boolean mayHaveServers(String inspected) {
         return inspected.contains("\"" + SERVERS + "\":[\"");
     }
 
-    /** Removes what {@link #add} set from an inspected container: Terraform would replace it for the difference. */
+    /**
+     * Removes the settings made by {@link #inject} from an inspect response; otherwise Terraform would detect drift and
+     * replace the container.
+     */
     static String hide(String inspected, EngineNetworks engine) {
         Set<String> gateways = engine.bridges().stream().flatMap(ContainerDns::gateways).collect(Collectors.toSet());
         if (gateways.isEmpty() || !mayHaveServers(inspected)) {

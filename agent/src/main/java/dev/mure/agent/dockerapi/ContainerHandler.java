@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Creates, lists and inspects containers at the engine, translating overlay networks and the socket's path. */
+/**
+ * Creates, lists and inspects containers through the engine, translating overlay networks and the Docker socket's path.
+ */
 final class ContainerHandler {
 
     private static final String NETWORK_ID = "NetworkID";
@@ -51,7 +53,7 @@ final class ContainerHandler {
         if (isTask.isEmpty()) {
             return response;
         }
-        // The engine knows only the tasks of its own swarm as tasks.
+        // The engine's is-task filter recognizes only the tasks of the engine's own swarm.
         JsonArray matching = new JsonArray();
         JsonFields.objects(response.orThrow().json()).stream()
                 .filter(container -> JsonFields.object(container, "Labels").has(TASK_LABEL) == isTask.get())
@@ -83,7 +85,10 @@ final class ContainerHandler {
         }
     }
 
-    /** Clients that recreate a container send back the settings that they inspected, with the cluster's id. */
+    /**
+     * Removes an overlay network's cluster id from endpoint settings. Clients that recreate a container send back the
+     * settings that they inspected, including that id.
+     */
     static void resolveEndpoint(JsonObject settings, NetworkResolver resolver) throws IOException {
         String id = JsonFields.string(settings, NETWORK_ID);
         if (!resolver.attach(id).equals(id)) {
@@ -99,7 +104,7 @@ final class ContainerHandler {
         }
     }
 
-    /** Gives a container that mounts the engine's socket the proxy's socket instead. */
+    /** Replaces mounts of the engine's socket with the proxy's socket. */
     static void replaceSocketMounts(JsonObject container, Supplier<Path> socket) {
         JsonObject host = JsonFields.object(container, "HostConfig");
         if (host.get("Binds") instanceof JsonArray binds) {

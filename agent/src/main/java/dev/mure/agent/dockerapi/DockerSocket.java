@@ -15,14 +15,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The listening socket at which a node serves Docker's API. Containers mount the file's inode, not its path, so the
- * socket must outlive the agent: systemd holds it for the packaged unit, a {@link SocketHolder} otherwise.
+ * socket must outlive the agent: systemd holds it for the packaged unit, and a {@link SocketHolder} otherwise.
  */
 public final class DockerSocket {
 
-    /** The file's name in the data directory of an agent that was started by hand. */
+    /** The file name in the data directory of a manually started agent. */
     public static final String NAME = "docker.sock";
 
-    /** Clients wait here while no agent accepts. */
+    /** Clients queue in the backlog while no agent is accepting. */
     static final int BACKLOG = 4_096;
 
     private static final Logger log = LoggerFactory.getLogger(DockerSocket.class);
@@ -43,7 +43,8 @@ public final class DockerSocket {
     }
 
     /**
-     * Takes the socket from systemd or from the previous agent's keeper, or else binds one in the directory.
+     * Inherits the socket from systemd or from the previous agent's {@link SocketHolder}, or else binds a new one in
+     * the directory.
      *
      * @throws IOException with a one-line reason
      */
@@ -67,13 +68,14 @@ public final class DockerSocket {
         return new DockerSocket(path, adopted.isPresent() ? adopted.get() : bind(path), adopted.isPresent());
     }
 
-    /** Whether systemd passed a socket to this process. */
+    /** True if systemd passed a socket to this process. */
     public static boolean isFromSystemd(Map<String, String> environment) {
         return "1".equals(environment.get("LISTEN_FDS"));
     }
 
     private static Socket bind(Path path) throws IOException {
-        // This agent holds the directory's lock. The engine creates an empty directory for a missing mount source.
+        // Safe because this agent holds the directory's lock. The path may be an empty directory, which the engine
+        // creates for a missing mount source.
         Files.deleteIfExists(path);
         Socket socket = Socket.newSocketDomain();
         try {
@@ -86,7 +88,7 @@ public final class DockerSocket {
         }
     }
 
-    /** Returns the path for a container to mount, and makes the socket outlive this agent. */
+    /** Returns the path for a container to mount, and ensures that the socket outlives this agent. */
     public synchronized Path forContainer() {
         if (!kept) {
             try {
@@ -104,7 +106,10 @@ public final class DockerSocket {
         return path;
     }
 
-    /** An unregistered channel on a duplicate of the descriptor. Closing it leaves the socket and its file intact. */
+    /**
+     * Returns an unregistered channel on a duplicate of the descriptor. Closing the channel leaves the socket and its
+     * file intact.
+     */
     EpollServerDomainSocketChannel newListener() throws IOException {
         FileDescriptors.setNonBlocking(socket.intValue());
         return new EpollServerDomainSocketChannel(FileDescriptors.duplicate(socket.intValue()));

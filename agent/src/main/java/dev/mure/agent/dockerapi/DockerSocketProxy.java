@@ -25,14 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts Docker clients at the node's socket, and serves each on a virtual thread. The transport is epoll: Netty's NIO
- * domain sockets lack half-close, and delete the socket's file when they close.
+ * Accepts Docker clients at the node's socket and serves each on a virtual thread. Uses the epoll transport, because
+ * Netty's NIO domain sockets lack half-close and delete the socket file when they close.
  */
 public final class DockerSocketProxy implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(DockerSocketProxy.class);
 
-    /** Each has up to two more connections, to the engine and the manager. */
+    /** Each client uses up to two more connections, to the engine and to the manager. */
     private static final int MAX_CLIENTS = 4_096;
     private static final Duration ACCEPT_BACKOFF = Duration.ofSeconds(1);
 
@@ -47,10 +47,10 @@ public final class DockerSocketProxy implements AutoCloseable {
     private Optional<EpollServerDomainSocketChannel> listener = Optional.empty();
 
     /**
-     * Accepts no clients yet.
+     * Creates a proxy that does not accept clients yet.
      *
      * @param engine the engine's socket; empty if this node has none
-     * @param dataDir the data directory, in which the node's manager has its socket
+     * @param dataDir the data directory, which contains the socket of the node's manager
      */
     public DockerSocketProxy(DockerSocket socket, Optional<Path> engine, Path dataDir) {
         this(socket, engine, dataDir, ProxyTimeouts.DEFAULT);
@@ -64,7 +64,7 @@ public final class DockerSocketProxy implements AutoCloseable {
     }
 
     /**
-     * Starts accepting everyone who may use the engine's socket.
+     * Starts accepting clients, with the same permissions as the engine's socket.
      *
      * @param address the node's HOST:PORT for other agents
      * @param managers the addresses of all known managers
@@ -136,7 +136,9 @@ public final class DockerSocketProxy implements AutoCloseable {
             }
         }
 
-        /** Without the pause, a process that is out of descriptors would retry the waiting client in a busy loop. */
+        /**
+         * Backs off, because a process that is out of file descriptors would otherwise retry the accept in a busy loop.
+         */
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             log.warn("Cannot accept a client at {}: {}", socket.path(), cause.getMessage());
@@ -146,7 +148,7 @@ public final class DockerSocketProxy implements AutoCloseable {
         }
     }
 
-    /** The number of connected clients. */
+    /** Returns the number of connected clients. */
     int clientCount() {
         return slots.open();
     }
@@ -161,7 +163,7 @@ public final class DockerSocketProxy implements AutoCloseable {
         clients.forEach(ClientConnection::shutDown);
     }
 
-    /** Waits for the remaining clients to finish, then disconnects them. */
+    /** Waits at most for the timeout for the remaining clients to finish, then disconnects them. */
     public void awaitTermination(Duration timeout) throws InterruptedException {
         try {
             slots.awaitEnd(timeout);

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The engine's networks at one moment. Some are bridges that the agent created for overlay networks: clients know
- * those by the cluster's id, and the engine by an id of its own.
+ * A snapshot of the engine's networks. Some are bridges that the agent created for overlay networks: clients refer to
+ * such a bridge by the cluster's id, and the engine by its own id.
  */
 record EngineNetworks(List<EngineNetwork> all) {
 
@@ -28,7 +28,7 @@ record EngineNetworks(List<EngineNetwork> all) {
             return JsonFields.string(json, "Name");
         }
 
-        /** The id of the overlay network that this bridge belongs to; empty for any other network. */
+        /** Returns the id of the overlay network that this bridge belongs to; empty for any other network. */
         String clusterId() {
             return JsonFields.string(JsonFields.object(json, "Labels"), NodeNetworks.LABEL);
         }
@@ -37,7 +37,7 @@ record EngineNetworks(List<EngineNetwork> all) {
             return !clusterId().isEmpty();
         }
 
-        /** False for the agent's bridges, and for the networks of a swarm that the engine itself is in. */
+        /** False for the agent's bridges, and for the networks of a Docker Swarm that the engine itself is in. */
         boolean isLocal() {
             return !isBridgeOfOverlay() && !isSwarmScoped(json);
         }
@@ -60,13 +60,15 @@ record EngineNetworks(List<EngineNetwork> all) {
         return new EngineNetworks(JsonFields.objects(list.json()).stream().map(EngineNetwork::new).toList());
     }
 
-    /** @param network a description, or a request to create one */
+    /**
+     * @param network a network description or a network create request
+     */
     static boolean isSwarmScoped(JsonObject network) {
         return JsonFields.string(network, "Driver").equals("overlay")
                 || JsonFields.string(network, "Scope").equals("swarm");
     }
 
-    /** Whether a JSON text has the field with an id of an engine as its value. */
+    /** True if the JSON string contains the field with an engine id as its value. */
     static boolean mentionsId(String text, String field) {
         return Pattern.compile("\"" + field + "\"\\s*:\\s*\"" + ENGINE_ID + "\"").matcher(text).find();
     }
@@ -79,25 +81,30 @@ record EngineNetworks(List<EngineNetwork> all) {
         return bridges().stream().filter(bridge -> bridge.clusterId().equals(clusterId)).findFirst();
     }
 
-    /** The cluster's ids of the overlay networks, by the ids of their bridges. */
+    /** Returns the cluster ids of the overlay networks, by the engine ids of their bridges. */
     Map<String, String> clusterIds() {
         return bridges().stream().collect(Collectors.toMap(EngineNetwork::id, EngineNetwork::clusterId));
     }
 
-    /** Replaces the ids of bridges in a response. They are unique, so the rest of the text stays as it is. */
+    /**
+     * Replaces the ids of bridges in a response body with cluster ids. The ids are unique, so nothing else is affected.
+     */
     String withClusterIds(String text) {
         Map<String, String> ids = clusterIds();
         return ENGINE_ID.matcher(text)
                 .replaceAll(id -> Matcher.quoteReplacement(ids.getOrDefault(id.group(), id.group())));
     }
 
-    /** The name of the predefined network with this id, which differs on each node; any other reference unchanged. */
+    /**
+     * Maps the id of a predefined network, which differs on each node, to its name. Returns any other reference
+     * unchanged.
+     */
     String predefinedName(String reference) {
         return all.stream().filter(network -> network.isPredefined() && network.id().equals(reference))
                 .map(EngineNetwork::name).findFirst().orElse(reference);
     }
 
-    /** Extends a {@code network} filter by the bridges of the overlay networks whose ids it has. */
+    /** Adds to a {@code network} filter the bridges of the overlay networks whose ids the filter contains. */
     ProxyRequest withBridgesInFilter(ProxyRequest request) throws ApiException {
         FilterParameter filters = FilterParameter.of(request);
         List<String> ids = bridges().stream()

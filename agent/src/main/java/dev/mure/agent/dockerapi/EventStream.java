@@ -25,7 +25,10 @@ final class EventStream {
 
     private final ClientConnection client;
     private final Backends backends;
-    /** Cluster ids by bridge id. Entries stay, since a bridge no longer exists when its last event arrives. */
+    /**
+     * Cluster ids by bridge id. Entries are never evicted, because a bridge no longer exists when its last event
+     * arrives.
+     */
     private final Map<String, String> clusterIds = new HashMap<>();
 
     EventStream(ClientConnection client, Backends backends) {
@@ -33,14 +36,14 @@ final class EventStream {
         this.backends = backends;
     }
 
-    /** False if the filters leave only the engine's events, which must not depend on the manager. */
+    /** False if the filters match only engine events; such a stream must not depend on the manager. */
     static boolean includesCluster(FilterParameter filters) {
         return filters.allows("type", CLUSTER_TYPES::contains) && filters.allows("scope", "swarm"::equals)
                 && Stream.of("container", "image", "volume", "plugin", "daemon")
                         .allMatch(key -> filters.get(key).isEmpty());
     }
 
-    /** Returns when either source ends, so that a client that reconnects with {@code since} misses nothing. */
+    /** Streams events until either source ends, so that a client that reconnects with {@code since} misses nothing. */
     void serve(ProxyRequest request) throws IOException {
         FilterParameter filters = FilterParameter.of(request);
         ProxyRequest toEngine = request.asGet();
@@ -50,7 +53,7 @@ final class EventStream {
             toEngine = networks.withBridgesInFilter(toEngine);
         }
         try (Exchange engine = open(backends.engine(), toEngine)) {
-            // The client reconnects to the next agent, instead of keeping this process alive.
+            // Makes the client reconnect to the next agent instead of keeping this process alive.
             client.onShutdown(engine::close);
             if (backends.node().isManager() && includesCluster(filters)) {
                 try (Exchange manager = open(backends.managerForMerge(), request.asGet())) {
@@ -83,7 +86,9 @@ final class EventStream {
         client.beginResponse(HttpResponseStatus.OK, new DefaultHttpHeaders().set("Content-Type", "application/json"));
     }
 
-    /** @param finite whether both sources end by themselves */
+    /**
+     * @param finite true if both sources end by themselves
+     */
     private void merge(Exchange engine, Exchange manager, boolean finite) throws IOException {
         Thread cluster = Thread.ofVirtual().name("docker-cluster-events").start(() -> {
             copyLines(manager, Optional::of);
@@ -102,7 +107,7 @@ final class EventStream {
         }
     }
 
-    /** Writes each line as one chunk, so that lines of the two sources never mix. */
+    /** Writes each line as one chunk, so that lines of the two sources never interleave. */
     private void copyLines(Exchange source, Function<String, Optional<String>> translation) {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         BlockingChannel channel = source.channel();
@@ -125,7 +130,9 @@ final class EventStream {
         }
     }
 
-    /** Drops the events of a swarm that the engine itself is in, and shows bridges as their overlay networks. */
+    /**
+     * Drops the events of a Docker Swarm that the engine itself is in, and presents bridges as their overlay networks.
+     */
     private Optional<String> translate(String line) {
         JsonObject event = JsonFields.parseObject(line).orElseGet(JsonObject::new);
         if (JsonFields.string(event, "scope").equals("swarm")) {

@@ -11,7 +11,7 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 
-/** Linux calls on file descriptors that neither the JDK nor Netty offers. */
+/** Linux system calls on file descriptors that neither the JDK nor Netty offers. */
 @SuppressWarnings("restricted")
 final class FileDescriptors {
 
@@ -49,7 +49,7 @@ final class FileDescriptors {
         int _ = call("fcntl", () -> (int) FCNTL.invokeExact(descriptor, F_SETFL, O_NONBLOCK));
     }
 
-    /** The id of the process at the other end of a connected Unix socket. */
+    /** Returns the PID of the peer of a connected Unix socket. */
     static long peerProcess(int descriptor) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
             // struct ucred: pid, uid, gid.
@@ -61,7 +61,10 @@ final class FileDescriptors {
         }
     }
 
-    /** Starts a process with the descriptor as its standard input, since the JDK passes on only the standard three. */
+    /**
+     * Starts a process with the descriptor as its standard input, because the JDK lets a child inherit only the three
+     * standard descriptors.
+     */
     static synchronized void startWithInput(int descriptor, ProcessBuilder process) throws IOException {
         int original = duplicate(STDIN);
         try {

@@ -12,12 +12,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** The {@code filters} parameter of a request: the values given for each key. */
+/** The {@code filters} parameter of a request, as a list of values per key. */
 record FilterParameter(Map<String, List<String>> values) {
 
     private static final String PARAMETER = "filters";
 
-    /** Reads both of Docker's encodings: sets as objects, and the older lists. */
+    /** Parses both of Docker's encodings: sets as objects, and the legacy lists. */
     static FilterParameter of(ProxyRequest request) throws ApiException {
         String text = request.query(PARAMETER).filter(given -> !given.isBlank() && !given.equals("null")).orElse("{}");
         Map<String, List<String>> values = new LinkedHashMap<>();
@@ -44,18 +44,20 @@ record FilterParameter(Map<String, List<String>> values) {
         return values.getOrDefault(key, List.of());
     }
 
-    /** True if the key is not filtered by, or any of its values passes. */
+    /** True if there is no filter for the key, or if any of its values passes the test. */
     boolean allows(String key, Predicate<String> test) {
         return get(key).isEmpty() || get(key).stream().anyMatch(test);
     }
 
-    /** True if the labels have every KEY or KEY=VALUE that is given for the filter's key. */
+    /** True if the labels contain every KEY or KEY=VALUE listed under the filter key. */
     boolean matchesAll(String key, JsonObject labels) {
         return get(key).stream().map(label -> label.split("=", 2)).allMatch(label -> labels.has(label[0])
                 && (label.length == 1 || JsonFields.string(labels, label[0]).equals(label[1])));
     }
 
-    /** The value of a boolean filter; empty if it is absent or malformed, which the engine then reports. */
+    /**
+     * Returns the value of a boolean filter; empty if it is absent or malformed. The engine reports a malformed value.
+     */
     Optional<Boolean> flag(String key) {
         return switch (String.join(",", get(key))) {
             case "true", "1" -> Optional.of(true);

@@ -8,7 +8,7 @@ import com.google.gson.JsonPrimitive;
 import java.util.List;
 import java.util.Optional;
 
-/** Lenient access to JSON. A value of the wrong type counts as absent, and is left for the backend to reject. */
+/** Lenient access to JSON. A value of the wrong type is treated as absent, and is left for the backend to reject. */
 final class JsonFields {
 
     private JsonFields() {}
@@ -21,7 +21,7 @@ final class JsonFields {
         }
     }
 
-    /** The empty string if the field is absent. */
+    /** Returns the field's value, or the empty string if the field is absent. */
     static String string(JsonObject object, String name) {
         return object.get(name) instanceof JsonPrimitive value ? value.getAsString() : "";
     }
@@ -30,12 +30,12 @@ final class JsonFields {
         return string(object, name).equals("true");
     }
 
-    /** A detached empty object if the field is absent. */
+    /** Returns the field's value, or a detached empty object if the field is absent. */
     static JsonObject object(JsonObject object, String name) {
         return object.get(name) instanceof JsonObject value ? value : new JsonObject();
     }
 
-    /** The objects of the array in a field. */
+    /** Returns the objects in an array field. */
     static List<JsonObject> objects(JsonObject object, String name) {
         return object.has(name) ? objects(object.get(name)) : List.of();
     }

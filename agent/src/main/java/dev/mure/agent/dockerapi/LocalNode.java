@@ -20,7 +20,7 @@ record LocalNode(Path dataDir, String id, String name, Supplier<String> address,
             + " or modify cluster state. Please run this command on a manager node or promote the current node to a"
             + " manager.";
 
-    /** True also while the node's manager is down. */
+    /** True if the node is a manager, even while its manager process is down. */
     boolean isManager() {
         return managerSocket().isPresent() || UnresponsiveManager.HERE.of(dataDir).isPresent();
     }
@@ -29,13 +29,13 @@ record LocalNode(Path dataDir, String id, String name, Supplier<String> address,
         return ManagerSocket.of(dataDir);
     }
 
-    /** The error message for a request that cannot reach a manager on this node. */
+    /** Returns the error message for a request that cannot reach a manager on this node. */
     String whyNoManager() {
         return UnresponsiveManager.HERE.of(dataDir).map(why -> "This node is a swarm manager, and " + why)
                 .orElse(NOT_A_MANAGER);
     }
 
-    /** The host of a HOST:PORT. */
+    /** Returns the host part of a HOST:PORT. */
     static String host(String address) {
         return address.substring(0, Math.max(0, address.lastIndexOf(':')));
     }

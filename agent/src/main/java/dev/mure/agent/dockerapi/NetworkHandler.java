@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Serves {@code /networks}. The engine has the local networks and the manager the overlay networks; a worker describes
- * those from the agent's state. The bridge that implements an overlay network on this node is never shown.
+ * Serves {@code /networks}. Local networks come from the engine and overlay networks from the manager; a worker
+ * describes overlay networks from the agent's state. The bridge that implements an overlay network on this node is
+ * never shown.
  */
 final class NetworkHandler {
 
@@ -43,7 +44,7 @@ final class NetworkHandler {
         return response.withJson(all);
     }
 
-    /** A worker cannot know whether a network is used elsewhere, so none counts as dangling. */
+    /** A worker cannot determine whether a network is used on other nodes, so it reports none as dangling. */
     private List<JsonObject> listOnWorker(FilterParameter filters) throws ApiException {
         return OverlayViews.onWorker(backends.overlays().mesh(), EngineNetworks.list(engine)).stream()
                 .map(OverlayViews::describe)
@@ -78,12 +79,12 @@ final class NetworkHandler {
                 .orElseGet(() -> notFound(request));
     }
 
-    /** Adds the containers of this node and the peers, as a swarm does on a node with containers in the network. */
+    /** Adds this node's containers and the peers, as Swarm does on a node that has containers in the network. */
     private JsonObject withLocalState(JsonObject network) {
         try {
             Optional<EngineNetwork> bridge = EngineNetworks.list(engine).bridgeOf(JsonFields.string(network, "Id"));
             if (bridge.isPresent()) {
-                // Lists omit the containers.
+                // The list response omits the containers.
                 JsonObject details =
                         engine.call(ProxyRequest.get("/networks/" + bridge.get().id())).orThrow().json().getAsJsonObject();
                 JsonObject containers = JsonFields.object(details, "Containers");
@@ -103,7 +104,7 @@ final class NetworkHandler {
             return engine.call(request);
         }
         ProxyResponse response = backends.manager().call(request).orThrow();
-        // Otherwise the name could still resolve to a network that was removed just before.
+        // Wait for the new network; otherwise its name could still resolve to a network that was just removed.
         var _ = backends.overlays().await(JsonFields.string(response.json().getAsJsonObject(), "Id"),
                 backends.timeouts().propagation());
         return response;
@@ -148,7 +149,10 @@ final class NetworkHandler {
                 .orElse(request));
     }
 
-    /** Clients put the ids that they find in the list of networks into a service's spec. */
+    /**
+     * Replaces the ids of predefined networks in a service spec with their names. Clients copy these node-specific ids
+     * from the network list.
+     */
     ProxyRequest namePredefinedNetworks(ProxyRequest service) {
         if (!EngineNetworks.mentionsId(service.text(), "Target")) {
             return service;
@@ -166,7 +170,7 @@ final class NetworkHandler {
         return spec.map(changed -> service.withText(changed.toString())).orElse(service);
     }
 
-    /** The engine's network of that name, id or id prefix. Empty also if the engine is down. */
+    /** Looks up the engine's network by name, id or id prefix. Empty if there is none or the engine is down. */
     private Optional<EngineNetwork> lookUp(ProxyRequest request) {
         try {
             ProxyResponse response = engine.withTimeout(backends.timeouts().merge())
@@ -177,12 +181,18 @@ final class NetworkHandler {
         }
     }
 
-    /** A prefix does not decide it: an overlay network's name may look like the start of a local network's id. */
+    /**
+     * True if the request names a local network exactly. A prefix match is not enough, because an overlay network's
+     * name may equal the start of a local network's id.
+     */
     private static boolean isLocal(ProxyRequest request, Optional<EngineNetwork> found) {
         return found.filter(network -> network.isLocal() && network.isNamedBy(reference(request))).isPresent();
     }
 
-    /** Tries the client's reference first: a bridge of that name may be left over from a removed network. */
+    /**
+     * Calls the manager with the client's reference first, because a bridge of that name may be left over from a
+     * removed network.
+     */
     private ProxyResponse callManager(ProxyRequest request, Optional<EngineNetwork> found) throws ApiException {
         ProxyResponse response = backends.manager().call(request);
         if (!response.isNotFound() || found.isEmpty()) {

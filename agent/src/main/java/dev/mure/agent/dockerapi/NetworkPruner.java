@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Serves {@code docker network prune}: removes unused local networks, and never the bridges of overlay networks. */
+/** Serves {@code docker network prune}: removes unused local networks, but never the bridges of overlay networks. */
 final class NetworkPruner {
 
     private static final String WITHOUT_LABEL = "label!";
@@ -48,12 +48,12 @@ final class NetworkPruner {
         if (filters.get(WITHOUT_LABEL).isEmpty()) {
             return engine.call(filters.plus(WITHOUT_LABEL, List.of(NodeNetworks.LABEL)).applyTo(request));
         }
-        // The engine spares a network only if it has all labels of this filter, so a second one cannot be added.
+        // The engine keeps a network only if it has all labels of this filter, so a second label cannot be added.
         FilterParameter unused = new FilterParameter(Map.of("dangling", List.of("true"), "type", List.of("custom")));
         EngineNetworks candidates = EngineNetworks.of(engine.call(unused.applyTo(ProxyRequest.get("/networks"))).orThrow());
         JsonArray deleted = new JsonArray();
         for (EngineNetwork network : select(candidates, filters, ZonedDateTime.now(ZoneId.systemDefault()))) {
-            // The engine refuses if a container has attached since.
+            // The engine rejects the removal if a container has attached in the meantime.
             if (engine.call(ProxyRequest.of(HttpMethod.DELETE, "/networks/" + network.id())).isSuccess()) {
                 deleted.add(network.name());
             }
@@ -83,7 +83,7 @@ final class NetworkPruner {
         return OffsetDateTime.parse(JsonFields.string(network.json(), "Created")).toInstant();
     }
 
-    /** Reads a duration before now, seconds since 1970, or a date with an optional time and offset. */
+    /** Parses a duration before now, seconds since the epoch, or a date with an optional time and offset. */
     private static Optional<Instant> until(List<String> values, ZonedDateTime now) throws ApiException {
         if (values.isEmpty()) {
             return Optional.empty();

@@ -11,13 +11,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Translates the networks that one request attaches a container to. Needs no manager. */
+/** Resolves the network references of one request that attaches a container. Works without a manager. */
 final class NetworkResolver {
 
     private static final Set<String> PREDEFINED = Set.of("", "default", "bridge", "host", "none");
 
     private final Backends backends;
-    /** Bridge names by reference, since a request names a network several times. */
+    /** Caches bridge names by reference, because a request may name a network several times. */
     private final Map<String, String> resolved = new HashMap<>();
 
     NetworkResolver(Backends backends) {
@@ -56,7 +56,7 @@ final class NetworkResolver {
         Optional<MeshNetwork> overlay = OverlayNetworks.find(known, reference)
                 .or(() -> named.flatMap(bridge -> OverlayNetworks.find(known, bridge.clusterId())));
         if (overlay.isEmpty() && engine.all().stream().noneMatch(network -> network.id().startsWith(reference))) {
-            // It may have been created a moment ago on another node.
+            // The network may have just been created on another node.
             overlay = backends.overlays().await(reference, backends.timeouts().propagation());
         }
         if (overlay.isEmpty()) {

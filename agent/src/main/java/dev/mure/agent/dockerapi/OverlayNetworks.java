@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The cluster's networks as the agent last heard of them. Thread-safe. */
+/** The agent's latest view of the cluster's networks. Thread-safe. */
 public final class OverlayNetworks implements RouteListener {
 
     /** Creates the bridge of a network on this node. */
@@ -43,12 +43,12 @@ public final class OverlayNetworks implements RouteListener {
         notifyAll();
     }
 
-    /** Empty until this agent has heard from a manager. */
+    /** Returns the mesh; empty until the first routes have been received from a manager. */
     synchronized Optional<Mesh> mesh() {
         return mesh;
     }
 
-    /** Looks a network up, and waits for it if it is not known yet. */
+    /** Looks up a network, and waits at most for the timeout if it is not known yet. */
     synchronized Optional<MeshNetwork> await(String reference, Duration timeout) throws IOException {
         Deadline deadline = Deadline.in(timeout);
         while (true) {

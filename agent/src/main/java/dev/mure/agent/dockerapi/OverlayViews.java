@@ -22,12 +22,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
-/** Describes overlay networks from the agent's own state, in the words of a manager. */
+/** Describes overlay networks from the agent's own state, in the same format as a manager. */
 final class OverlayViews {
 
     private OverlayViews() {}
 
-    /** The networks that a worker shows: those that have a bridge there, or get one as soon as they are known. */
+    /**
+     * Returns the networks that a worker lists: those that have a bridge on the node, and attachable ones, which get a
+     * bridge as soon as they are known.
+     */
     static List<MeshNetwork> onWorker(Optional<Mesh> mesh, EngineNetworks engine) {
         Set<String> present = Set.copyOf(engine.clusterIds().values());
         return mesh.map(known -> known.getNetworksList().stream()
@@ -35,7 +38,7 @@ final class OverlayViews {
                 .toList()).orElseGet(() -> of(engine));
     }
 
-    /** Reconstructs the networks from their bridges, for an agent that has not heard from a manager yet. */
+    /** Reconstructs the networks from their bridges, for an agent that has not received routes from a manager yet. */
     static List<MeshNetwork> of(EngineNetworks engine) {
         return engine.bridges().stream().map(OverlayViews::of).toList();
     }
@@ -70,7 +73,7 @@ final class OverlayViews {
         return map;
     }
 
-    /** The nodes that take part in overlay networks. */
+    /** Returns the nodes that participate in overlay networks. */
     static JsonArray peers(Mesh mesh) {
         JsonArray peers = new JsonArray();
         for (MeshNode node : mesh.getNodesList()) {

@@ -49,7 +49,7 @@ record ProxyRequest(HttpVersion protocol, HttpMethod method, String uri, HttpHea
         return method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
     }
 
-    /** The body as UTF-8. */
+    /** Returns the body decoded as UTF-8. */
     String text() {
         return utf8(body);
     }
@@ -58,7 +58,7 @@ record ProxyRequest(HttpVersion protocol, HttpMethod method, String uri, HttpHea
         return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
-    /** The decoded path segments after the API version; never empty. */
+    /** Returns the decoded path segments after the API version; never empty. */
     List<String> segments() {
         String path = path().substring(versionPrefix().length());
         return Arrays.stream(path.substring(path.startsWith("/") ? 1 : 0).split("/", -1))
@@ -85,7 +85,7 @@ record ProxyRequest(HttpVersion protocol, HttpMethod method, String uri, HttpHea
                 .collect(Collectors.joining()) + uri.substring(path().length()));
     }
 
-    /** A GET of the same URI, without the client's headers. */
+    /** Returns a GET of the same URI, without the client's headers. */
     ProxyRequest asGet() {
         return get(uri);
     }
@@ -98,7 +98,7 @@ record ProxyRequest(HttpVersion protocol, HttpMethod method, String uri, HttpHea
         return withBody(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The whole request, for a backend. */
+    /** Builds the complete HTTP request for a backend. */
     FullHttpRequest toMessage() {
         FullHttpRequest message = new DefaultFullHttpRequest(protocol, method, uri,
                 Unpooled.wrappedBuffer(body.getBytes(StandardCharsets.ISO_8859_1)));
@@ -114,8 +114,8 @@ record ProxyRequest(HttpVersion protocol, HttpMethod method, String uri, HttpHea
     }
 
     /**
-     * The request line and headers that open a tunnel. The engine closes the connection after its response, so the
-     * client's next request arrives on a new connection and is routed again.
+     * Builds the request line and headers that open a tunnel. The engine closes the connection after its response, so
+     * the client's next request arrives on a new connection and is routed again.
      */
     HttpRequest toTunnelHead() {
         HttpRequest head = new DefaultHttpRequest(protocol, method, uri, headers.copy());

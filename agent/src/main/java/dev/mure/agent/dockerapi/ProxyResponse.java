@@ -15,7 +15,7 @@ record ProxyResponse(HttpResponseStatus status, HttpHeaders headers, String body
         return new ProxyResponse(status, new DefaultHttpHeaders().set("Content-Type", "application/json"), body + "\n");
     }
 
-    /** An error in Docker's format. */
+    /** Builds an error response in Docker's format. */
     static ProxyResponse error(HttpResponseStatus status, String message) {
         JsonObject error = new JsonObject();
         error.addProperty("message", message);
@@ -42,7 +42,7 @@ record ProxyResponse(HttpResponseStatus status, HttpHeaders headers, String body
         return JsonParser.parseString(body);
     }
 
-    /** The text of an error. */
+    /** Returns the message of an error response. */
     String message() {
         return JsonFields.parseObject(body).map(error -> JsonFields.string(error, "message"))
                 .filter(message -> !message.isEmpty())

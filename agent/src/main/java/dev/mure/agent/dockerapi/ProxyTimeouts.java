@@ -3,13 +3,14 @@ package dev.mure.agent.dockerapi;
 import java.time.Duration;
 
 /**
- * The proxy's timeouts. Other calls to the engine last as long as the client waits, as at the engine's own socket.
+ * The proxy's timeouts. Other calls to the engine have none and last as long as the client waits, as at the engine's
+ * own socket.
  *
- * @param ping for the manager's part of a ping, which precedes every command of Docker's client
+ * @param ping for the manager's part of a ping, which precedes every command of the Docker CLI
  * @param merge for the manager's part of a response that the engine also contributes to
- * @param swarm for a request that only the manager serves; longer than the minute that it waits for a leader
- * @param propagation for a new network to become known on this node
- * @param bridge for the creation of a network's bridge on this node
+ * @param swarm for a request that only the manager serves; longer than the minute that the manager waits for a leader
+ * @param propagation for a new network to reach this node
+ * @param bridge for creating a network's bridge on this node
  */
 record ProxyTimeouts(Duration ping, Duration merge, Duration swarm, Duration propagation, Duration bridge) {
 

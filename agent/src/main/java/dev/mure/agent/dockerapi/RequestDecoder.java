@@ -7,7 +7,9 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 import java.util.List;
 
-/** Decodes requests until one is routed to the engine. All bytes after that request's headers pass undecoded. */
+/**
+ * Decodes requests until one is routed to the engine. All bytes after that request's headers pass through undecoded.
+ */
 final class RequestDecoder extends HttpRequestDecoder {
 
     /** The engine's limit. */

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves the requests of one client connection, one after another. */
+/** Serves the requests of one client connection sequentially. */
 final class RequestDispatcher implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(RequestDispatcher.class);
@@ -21,7 +21,9 @@ final class RequestDispatcher implements AutoCloseable {
     private final ContainerHandler containers;
     private final NetworkHandler networks;
 
-    /** @param socket the proxy's own socket, for containers that mount the engine's */
+    /**
+     * @param proxySocket the proxy's own socket, for containers that mount the engine's socket
+     */
     RequestDispatcher(ClientConnection client, Backends backends, Supplier<Path> socket) {
         this.client = client;
         this.backends = backends;
@@ -31,7 +33,7 @@ final class RequestDispatcher implements AutoCloseable {
         networks = new NetworkHandler(backends);
     }
 
-    /** Returns when the connection is to be closed. */
+    /** Serves requests until the connection is to be closed. */
     void run() throws IOException {
         while (true) {
             try {

@@ -43,7 +43,7 @@ enum RequestRoute {
         };
     }
 
-    /** The path with an asterisk for the object's id. Container names may start with a slash. */
+    /** Returns the path with an asterisk in place of the object's id. Container names may start with a slash. */
     private static String pattern(List<String> path) {
         return path.size() > 2 ? path.getFirst() + "/*/" + path.getLast() : String.join("/", path);
     }

@@ -12,14 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A shell process that holds the listening socket between two agents that are started by hand. Some process has to: a
- * socket's file cannot be bound a second time, and running containers have mounted that file.
+ * A shell process that holds the listening socket open between two manually started agents. Needed because a socket
+ * file cannot be bound a second time, and running containers have mounted that file.
  */
 final class SocketHolder {
 
     private static final Logger log = LoggerFactory.getLogger(SocketHolder.class);
 
-    /** The socket's descriptor in the keeper. */
+    /** The socket's descriptor in the holder process. */
     private static final int DESCRIPTOR = 3;
     /** Ignores the signals of the agent's terminal, and exits once the file is removed or replaced. */
     private static final String SCRIPT = "trap '' HUP INT QUIT; exec 3<&0 </dev/null; inode=$(ls -di -- \"$0\");"
@@ -35,8 +35,8 @@ final class SocketHolder {
     }
 
     /**
-     * Takes the socket from the keeper of an earlier agent. A command line proves nothing, so a socket is adopted only
-     * if this user created it and the file leads to it.
+     * Takes over the socket from an earlier agent's holder. A command line can be forged, so a socket is adopted only
+     * if this user created it and it is bound to the file.
      */
     static Optional<Socket> adopt(Path path) {
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
@@ -82,8 +82,8 @@ final class SocketHolder {
     }
 
     /**
-     * Checks the inode by connecting through the file. The kernel tells a client which process last called
-     * {@code listen}, and this process has done so on no other socket.
+     * Verifies the inode by connecting through the file. The kernel reports to a client which process last called
+     * {@code listen}, and this process has called it on no other socket.
      */
     private static boolean leadsTo(Path path, Socket socket) throws IOException {
         socket.listen(DockerSocket.BACKLOG);

@@ -7,8 +7,8 @@ import java.net.SocketTimeoutException;
 import java.util.Optional;
 
 /**
- * Forwards one client's requests to the manager. Reads share a keep-alive connection: the manager remembers per
- * connection what a polling client has seen, and holds the next response until something changes.
+ * Forwards one client's requests to the manager. Reads share a keep-alive connection, because the manager tracks per
+ * connection what a polling client has received, and delays the next response until something changes.
  */
 final class SwarmForwarder implements AutoCloseable {
 
@@ -26,7 +26,7 @@ final class SwarmForwarder implements AutoCloseable {
         BlockingChannel manager = exchange.channel();
         connection = Optional.of(manager);
         if (!HttpUtil.isContentLengthSet(exchange.head())) {
-            // Logs may be silent for any time.
+            // A log stream may be idle indefinitely.
             manager.setTimeout(BlockingChannel.NO_TIMEOUT);
         }
         client.beginResponse(exchange.head().status(), exchange.head().headers());
@@ -39,7 +39,7 @@ final class SwarmForwarder implements AutoCloseable {
         }
     }
 
-    /** The manager closes idle connections, so only a request that is safe to retry reuses one. */
+    /** Reuses the connection only for a request that is safe to retry, because the manager closes idle connections. */
     private Exchange send(ProxyRequest request, Backend manager) throws ApiException {
         if (connection.isPresent() && request.isRead()) {
             try {

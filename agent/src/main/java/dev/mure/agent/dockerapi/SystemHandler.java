@@ -11,7 +11,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Serves {@code /_ping}, {@code /version} and {@code /info}: the engine's responses with the cluster's part added. */
+/**
+ * Serves {@code /_ping}, {@code /version} and {@code /info}: the engine's responses, extended with cluster information.
+ */
 final class SystemHandler {
 
     private static final String API_VERSION = "Api-Version";
@@ -25,7 +27,7 @@ final class SystemHandler {
         this.backends = backends;
     }
 
-    /** Succeeds while either backend is down, so that clients go on to use the other one. */
+    /** Succeeds even if a backend is down, so that clients can still use the other backend. */
     ProxyResponse ping() {
         HttpHeaders headers;
         try {
@@ -50,7 +52,7 @@ final class SystemHandler {
         }
     }
 
-    /** The newest API version that both the engine and the managers serve. */
+    /** Returns the newest API version that both the engine and the managers support. */
     static String commonVersion(String engine) {
         return Stream.of(engine, ApiVersions.NEWEST).filter(version -> !version.isEmpty()).min(BY_AGE).orElseThrow();
     }
@@ -77,7 +79,7 @@ final class SystemHandler {
         return response.withJson(info);
     }
 
-    /** As in a swarm, a manager that fails is still shown as one, with its error. */
+    /** As in Swarm, a failing manager is still reported as a manager, with its error. */
     private JsonObject managerInfo() {
         try {
             return JsonFields.object(

@@ -14,14 +14,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What managers sent of secrets and configs, as long as tasks need it. One thread takes it, any may ask. */
+/**
+ * Caches the content of secrets and configs sent by the managers, for as long as tasks need it. One thread updates the
+ * cache; any thread may read it.
+ */
 public final class FileContentCache {
 
     private static final String SECRETS = "/run/secrets";
 
     private final String nodeId;
     private final ConcurrentHashMap<String, ByteString> byId = new ConcurrentHashMap<>();
-    /** Those of this session, while the list with which it begins goes on. */
+    /** Ids received in this session; used for eviction when the session's initial snapshot is complete. */
     private Set<String> listed = new HashSet<>();
     private boolean listing;
 
@@ -29,7 +32,10 @@ public final class FileContentCache {
         this.nodeId = nodeId;
     }
 
-    /** A session begins with all that is needed: what an earlier one sent and this one does not is forgotten. */
+    /**
+     * Applies an assignments message. A session starts with a complete snapshot, after which content that only an
+     * earlier session sent is evicted.
+     */
     public void take(Assignments news) {
         if (news.getComplete()) {
             listed = new HashSet<>();
@@ -50,10 +56,10 @@ public final class FileContentCache {
     }
 
     /**
-     * The files of a task, with templates filled in.
+     * Returns the files of a task, with templates rendered.
      *
-     * @param taskName in full, as its container is called
-     * @throws UnusableFileException if one can't be had
+     * @param taskName the task's full name, which is also its container's name
+     * @throws UnusableFileException if a file is missing or cannot be rendered
      */
     public List<TaskFile> of(Assignment order, String taskName) throws UnusableFileException {
         ContainerSpec container = order.getSpec().getContainer();

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Fills in the secrets and configs of a task that are templates. */
+/** Renders those secrets and configs of a task that are templates. */
 final class FileTemplateRenderer implements TaskTemplate.Lookup {
 
     private final Assignment order;
@@ -24,7 +24,9 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
     private final String nodeId;
     private final Function<String, Optional<ByteString>> contents;
 
-    /** @param contents of the task's secrets and configs, by their ids, as they were made */
+    /**
+     * @param contents the raw content of the task's secrets and configs, by id
+     */
     FileTemplateRenderer(Assignment order, String taskName, String nodeId, Function<String, Optional<ByteString>> contents) {
         this.order = order;
         this.taskName = taskName;
@@ -54,12 +56,12 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
                 order.getTaskId(), taskName, order.getSlot());
     }
 
-    /** Older managers don't say it. */
+    /** Falls back to the local host name, because older managers do not send the node's. */
     private String hostname() {
         return order.getNodeHostname().isEmpty() ? HostName.ofThisMachine() : order.getNodeHostname();
     }
 
-    /** As Docker does, one is found in other letters too if there is none in these. */
+    /** Looks up an environment variable. Falls back to a case-insensitive match, as Docker does. */
     @Override
     public Optional<String> variable(String name) {
         return variable(name::equals).or(() -> variable(name::equalsIgnoreCase));

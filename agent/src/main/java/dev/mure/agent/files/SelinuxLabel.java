@@ -5,8 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The label with which SELinux lets all containers read and run a file. Engines give it to what is mounted with {@code :z}, and none to the mounts that we
- * ask for.
+ * The SELinux label that lets all containers read and execute a file. Engines apply it to mounts with {@code :z}, but
+ * not to the mounts that the agent requests.
  */
 public final class SelinuxLabel {
 
@@ -14,12 +14,12 @@ public final class SelinuxLabel {
 
     private SelinuxLabel() {}
 
-    /** Whether this machine goes by labels. */
+    /** True if SELinux is enabled on this host. */
     public static boolean isNeeded() {
         return Files.exists(Path.of("/sys/fs/selinux/enforce"));
     }
 
-    /** Gives it to a file. */
+    /** Applies the label to a file. */
     public static void put(Path file) throws IOException {
         String trouble = SystemProgram.run("chcon", LABEL, file.toString());
         if (!trouble.isEmpty()) {

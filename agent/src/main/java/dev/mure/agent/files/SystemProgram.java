@@ -6,14 +6,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A program of the system that does one thing and ends. */
+/** Runs a short-lived system command. */
 final class SystemProgram {
 
     private static final long LIMIT_SECONDS = 10;
 
     private SystemProgram() {}
 
-    /** Says what went wrong, on one line; empty if nothing did. */
+    /** Runs the command and returns a one-line error message; empty on success. */
     static String run(String... command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(List.of(command)).redirectErrorStream(true);
         builder.environment().put("LC_ALL", "C");

@@ -5,25 +5,21 @@ import dev.mure.v1.FileTarget;
 import java.util.Optional;
 
 /**
- * A secret or config of a task with its content.
+ * A secret or config of a task, with its content.
  *
- * @param what
- *            for people: `secret db`
- * @param target
- *            empty if it is a variable only
- * @param base
- *            the directory that targets without one are in
- * @param env
- *            the variable that holds it; empty if none
+ * @param description human-readable, such as {@code secret db}
+ * @param target empty if the content is exposed only as an environment variable
+ * @param baseDirectory the directory against which a relative target is resolved
+ * @param env the environment variable that holds the content; empty if none
  */
 public record TaskFile(String what, Optional<FileTarget> target, String base, String env, ByteString content) {
 
-    /** Where the container finds it. */
+    /** Returns the file's path in the container. */
     public Optional<String> path() {
         return target.map(file -> file.getName().startsWith("/") ? file.getName() : base + '/' + file.getName());
     }
 
-    /** Never what is in it. */
+    /** Omits the content. */
     @Override
     public String toString() {
         return what;

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A directory per task in memory with its secrets and configs. It is written before each start, for the machine may have been started anew, and
- * never changed while it is there. Thread-safe.
+ * Manages one in-memory directory per task with its secrets and configs. A directory is written before each start,
+ * because the host may have rebooted, and is never modified while it exists. Thread-safe.
  */
 public final class TaskFileMounts implements AutoCloseable {
 
@@ -38,18 +38,20 @@ public final class TaskFileMounts implements AutoCloseable {
 
     private final Path root;
     private final boolean mounted;
-    /** A container of these may be in the making: nobody holds it yet. */
+    /**
+     * Tasks whose directory this process wrote. They are never swept, because their container may still be being
+     * created.
+     */
     private final Set<String> written = ConcurrentHashMap.newKeySet();
 
     /**
-     * A file as it is to be.
+     * The desired content, owner and mode of a file.
      *
-     * @param uid
-     *            empty: the agent's own user and group
+     * @param uid empty for the agent's own user and group
      */
     public record Entry(ByteString content, Optional<Integer> uid, Optional<Integer> gid, int mode) {
 
-        /** Never what is in it. */
+        /** Omits the content. */
         @Override
         public String toString() {
             return content.size() + " bytes";
@@ -61,22 +63,25 @@ public final class TaskFileMounts implements AutoCloseable {
         this.mounted = mounted;
     }
 
-    /** In a filesystem of their own, which is mounted when it is needed; empty if this process may not do that. */
+    /**
+     * Stores the directories in a dedicated tmpfs that is mounted on demand; empty if this process may not mount
+     * filesystems.
+     */
     public static Optional<TaskFileMounts> mountedAt(Path root) {
         return Tmpfs.isPossible() ? Optional.of(new TaskFileMounts(root, true)) : Optional.empty();
     }
 
-    /** In a directory that lies in memory already; it is made when it is needed. */
+    /** Stores the directories under a root that is already in memory; the root is created on demand. */
     public static TaskFileMounts in(Path root) {
         return new TaskFileMounts(root, false);
     }
 
-    /** Where they are. */
+    /** Returns the parent of all task directories. */
     public Path root() {
         return root;
     }
 
-    /** The directory of a task, whether it is there or not. */
+    /** Returns the directory of a task, whether or not it exists. */
     public Path of(String taskId) {
         if (!TASK_ID.matcher(taskId).matches()) {
             throw new IllegalArgumentException("taskId: " + taskId);
@@ -85,10 +90,9 @@ public final class TaskFileMounts implements AutoCloseable {
     }
 
     /**
-     * Writes a task's directory, whole or not at all. One that is there stays as it is.
+     * Writes a task's directory atomically. An existing directory is left unchanged.
      *
-     * @param files
-     *            by their paths in the directory
+     * @param files by path relative to the directory
      */
     public void write(String taskId, Map<String, Entry> files) throws IOException {
         Path directory = of(taskId);
@@ -110,7 +114,7 @@ public final class TaskFileMounts implements AutoCloseable {
         Files.move(unfinished, directory, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Permissions come last: with some of them nobody could write any more. */
+    /** Sets the permissions last, because some modes would prevent the write. */
     private static void write(Path path, Entry file) throws IOException {
         Files.write(path, file.content().toByteArray());
         if (file.uid().isPresent()) {
@@ -122,7 +126,10 @@ public final class TaskFileMounts implements AutoCloseable {
         Files.setAttribute(path, "unix:mode", file.mode());
     }
 
-    /** Whoever the container runs as may enter; the root of it all keeps others of the machine out. */
+    /**
+     * Creates a directory that any container user may enter. The root directory's permissions keep other users of the
+     * host out.
+     */
     private static void makeDirectory(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             Files.createDirectory(directory);
@@ -141,7 +148,7 @@ public final class TaskFileMounts implements AutoCloseable {
         try {
             Files.createDirectory(root, PRIVATE);
         } catch (FileAlreadyExistsException e) {
-            // Anybody may make directories there.
+            // Any user may create directories in the parent.
             if (!isOurs()) {
                 throw new IOException(root + " belongs to somebody else: remove it", e);
             }
@@ -155,13 +162,13 @@ public final class TaskFileMounts implements AutoCloseable {
                 && PosixFilePermissions.toString(Files.getPosixFilePermissions(root)).equals("rwx------");
     }
 
-    /** Removes a task's directory; one that is gone counts as removed. */
+    /** Removes a task's directory. Idempotent. */
     public void delete(String taskId) throws IOException {
         delete(of(taskId));
         written.remove(taskId);
     }
 
-    /** Removes the directories of tasks that have no container any more, as after a crash. */
+    /** Removes the directories of tasks that no longer have a container, as after a crash. */
     public void sweep(Collection<String> heldTaskIds) throws IOException {
         if (!Files.isDirectory(root)) {
             return;
@@ -187,7 +194,7 @@ public final class TaskFileMounts implements AutoCloseable {
         }
     }
 
-    /** Leaves nothing behind if no container needs it. */
+    /** Unmounts and removes the root directory if no container needs it. */
     @Override
     public synchronized void close() {
         try {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A filesystem in memory of our own, which only root may enter. */
+/** Mounts a dedicated tmpfs that only root may access. */
 final class Tmpfs {
 
     private static final int ADMINISTRATION = 21;
@@ -12,7 +12,7 @@ final class Tmpfs {
 
     private Tmpfs() {}
 
-    /** Whether this process may mount one. */
+    /** True if this process has the capability to mount filesystems. */
     static boolean isPossible() {
         try {
             return Files.readAllLines(Path.of("/proc/self/status")).stream()
@@ -31,7 +31,7 @@ final class Tmpfs {
 
     static void mount(Path directory) throws IOException {
         String options = SelinuxLabel.isNeeded() ? OPTIONS + ",context=" + SelinuxLabel.LABEL : OPTIONS;
-        // Kernels before 6.4 don't know it, and may write what is in memory to their swap.
+        // Kernels before 6.4 do not support noswap, and may swap the content to disk.
         String first =
                 SystemProgram.run("mount", "-t", "tmpfs", "-o", options + ",noswap", "mure-files", directory.toString());
         if (!first.isEmpty()) {

@@ -1,6 +1,6 @@
 package dev.mure.agent.files;
 
-/** A task can't have a secret or config that its service asks for. */
+/** Thrown if a secret or config that a service references cannot be provided to a task. */
 public final class UnusableFileException extends Exception {
 
     private static final long serialVersionUID = 1L;

@@ -1,4 +1,6 @@
-/** Secrets and configs on their way from managers to containers: in memory only, never on a disk. */
+/**
+ * Delivers secrets and configs from the managers to containers. Their content is held only in memory, never on disk.
+ */
 @NullMarked
 package dev.mure.agent.files;
 

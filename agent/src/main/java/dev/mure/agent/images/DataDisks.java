@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The disks that directories are on: the fullest counts.
+ * Reports the usage of the fullest disk that holds one of the given directories.
  *
- * @param directories none as long as they are not known, and where they are on another machine
+ * @param directories empty while they are unknown, or if they are on another host
  */
 public record DataDisks(Supplier<List<Path>> directories) implements ImageCleanup.Disk {
 
@@ -23,7 +23,7 @@ public record DataDisks(Supplier<List<Path>> directories) implements ImageCleanu
         return most;
     }
 
-    /** As {@code df} counts: what is kept for root is neither used nor free. */
+    /** Computes the usage as {@code df} does: blocks reserved for root count as neither used nor free. */
     private static int percentFull(FileStore disk) throws IOException {
         long used = disk.getTotalSpace() - disk.getUnallocatedSpace();
         long all = used + disk.getUsableSpace();

@@ -12,22 +12,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes images once the disk is so full, the oldest first, one at a time and no more than it takes. Which of them revisions still need
- * only the managers know: they are asked with the next heartbeat.
+ * Removes unused images once disk usage reaches a threshold: oldest first, one at a time, and only until usage is below
+ * the threshold. Only the managers can determine which images revisions still need, so the candidates are sent with the
+ * next heartbeat.
  */
 public final class ImageCleanup implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ImageCleanup.class);
 
     private static final Duration PERIOD = Duration.ofMinutes(1);
-    /** Far below the limit of a message. */
+    /** Keeps the request far below the maximum message size. */
     private static final int MAX_ASKED = 1_000;
 
-    /** How full the disk is. */
+    /** Reports disk usage. */
     @FunctionalInterface
     public interface Disk {
 
-        /** In percent; 0 if it can't be told. */
+        /** Returns the usage in percent; 0 if unknown. */
         int percentFull() throws IOException;
     }
 
@@ -39,9 +40,9 @@ public final class ImageCleanup implements AutoCloseable {
     private final Thread thread = Thread.ofVirtual().name("image-cleanup").unstarted(this::run);
 
     /**
-     * Does nothing yet.
+     * Creates the cleanup without starting it.
      *
-     * @param limit in percent; 0 = never
+     * @param thresholdPercent disk usage at which images are removed; 0 for never
      */
     public ImageCleanup(int limit, ImageStore images, Disk disk) {
         this.limit = limit;
@@ -49,21 +50,21 @@ public final class ImageCleanup implements AutoCloseable {
         this.disk = disk;
     }
 
-    /** Looks at the disk again and again. */
+    /** Starts polling the disk usage. */
     public void start() {
         if (limit > 0) {
             thread.start();
         }
     }
 
-    /** The images of which the managers are to say who needs them; each time they are asked only once. */
+    /** Returns and clears the images whose use the managers are to check, so that each batch is sent only once. */
     public List<String> asking() {
         return asking.getAndSet(List.of());
     }
 
-    /** The managers say that nobody needs these. Does not block. */
+    /** Receives the images that the managers report as unused. Does not block. */
     public void spare(List<String> unneeded) {
-        // Who is busy with the last answer asks again.
+        // Dropped if the thread is still busy with the previous response; it sends new candidates later.
         boolean _ = spare.offer(unneeded);
     }
 
@@ -82,12 +83,12 @@ public final class ImageCleanup implements AutoCloseable {
         }
     }
 
-    /** Finds out whether there is something to ask. */
+    /** Selects the candidates for the next heartbeat; none unless the disk is full. */
     void look() {
         asking.set(isFull() ? images.pulled().stream().limit(MAX_ASKED).toList() : List.of());
     }
 
-    /** Removes as many of these as it takes. */
+    /** Removes images in the given order until usage is below the threshold. */
     void remove(List<String> unneeded) throws InterruptedException {
         for (String image : unneeded) {
             if (!isFull()) {

@@ -1,4 +1,4 @@
-/** Keeps the disk of the container engine from filling up with images that nobody needs. */
+/** Prevents unused images from filling the container engine's disk. */
 @NullMarked
 package dev.mure.agent.images;
 

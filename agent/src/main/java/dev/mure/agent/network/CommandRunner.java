@@ -3,21 +3,19 @@ package dev.mure.agent.network;
 import java.io.IOException;
 import java.util.List;
 
-/** The programs with which the kernel is told what to do. */
+/** Runs the command-line tools that configure the kernel. */
 public interface CommandRunner {
 
     /**
-     * Runs one to its end.
+     * Runs a command to completion.
      *
-     * @param input
-     *            what it reads
-     * @return what it printed
-     * @throws IOException
-     *             with one line that names command and reason, if it fails or takes too long
+     * @param input the command's standard input
+     * @return the command's standard output
+     * @throws IOException with one line that names the command and the reason, if the command fails or times out
      */
     String run(String input, List<String> command) throws IOException, InterruptedException;
 
-    /** Whether this machine has it. */
+    /** True if the executable is installed on this host. */
     boolean has(String program);
 
     default String run(String... command) throws IOException, InterruptedException {

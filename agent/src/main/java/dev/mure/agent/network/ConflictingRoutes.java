@@ -11,14 +11,20 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Ways of others that take what is meant for the mesh, as those of a VPN may: more exact ones, and those in a table that is asked first. */
+/**
+ * Finds foreign routes, such as a VPN's, that capture traffic destined for the mesh: more specific routes, and routes
+ * in a table with higher priority.
+ */
 final class ConflictingRoutes {
 
     private static final Pattern DEVICE = Pattern.compile("\\sdev (\\S+)");
 
     private ConflictingRoutes() {}
 
-    /** Asks the kernel, which alone knows the order of its tables. On most machines there is nothing to ask. */
+    /**
+     * Verifies each candidate with a route lookup, because only the kernel has the order of its tables. Most hosts have
+     * no candidates.
+     */
     static List<HostNetworkState.Way> find(CommandRunner commands, DataPath path, HostNetworkState machine)
             throws InterruptedException {
         List<HostNetworkState.Way> found = new ArrayList<>();
@@ -32,7 +38,7 @@ final class ConflictingRoutes {
         return List.copyOf(found);
     }
 
-    /** Those that may go before ours, with addresses by which that can be seen. */
+    /** Returns the routes that may take precedence over Mure's, each with addresses to probe. */
     static Map<HostNetworkState.Way, Set<String>> suspects(DataPath path, HostNetworkState machine) {
         Map<HostNetworkState.Way, Set<String>> suspects = new LinkedHashMap<>();
         for (HostNetworkState.Way way : machine.routes()) {
@@ -54,7 +60,7 @@ final class ConflictingRoutes {
             Matcher device = DEVICE.matcher(commands.run("ip", "-4", "route", "get", address));
             return device.find() && HostNetworkState.isOurs(device.group(1));
         } catch (IOException e) {
-            return false; // It leads nowhere.
+            return false; // The address is unroutable.
         }
     }
 }

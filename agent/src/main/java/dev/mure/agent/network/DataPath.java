@@ -19,61 +19,48 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What a node's kernel and container engine should have, so that its containers reach those of others. Pure.
+ * The desired state of a node's kernel and container engine that connects its containers to those on other nodes. Pure.
  *
- * @param address
- *            the node's own in the mesh
- * @param second
- *            the mesh's address that leads to the name servers of other nodes
- * @param peers
- *            the other nodes
- * @param ways
- *            routes through the mesh
- * @param bridges
- *            the networks, whether they are needed on this node or not
- * @param firewall
- *            the whole table, as `nft` reads it
- * @param targets
- *            addresses that virtual IPs lead to
- * @param refused
- *            why networks can't be here, by their ids
+ * @param address this node's mesh address
+ * @param fallbackDnsAddress the mesh address that is translated to the name servers of other nodes
+ * @param peers the other nodes
+ * @param routes the routes through the mesh
+ * @param bridges the networks, whether or not this node needs them
+ * @param firewall the complete nftables table, as input for {@code nft}
+ * @param targets the addresses behind all virtual IPs
+ * @param rejected the reasons why networks cannot exist on this node, by network id
  */
 record DataPath(String address, String second, List<Peer> peers, List<Way> ways, List<Bridge> bridges, String firewall,
         Set<String> targets, Map<String, String> refused) {
 
     /**
-     * Another node.
+     * Another node, as a WireGuard peer.
      *
-     * @param key
-     *            its public one, in Base64
-     * @param place
-     *            HOST:PORT, or empty
-     * @param ranges
-     *            what is behind it
+     * @param publicKey in Base64
+     * @param endpoint HOST:PORT, or empty
+     * @param allowedIps the ranges that are reached through the peer
      */
     record Peer(String key, String place, List<AddressRange> ranges) {}
 
     /**
-     * A route.
+     * A desired route.
      *
-     * @param source
-     *            address that the node itself sends from
+     * @param source the source address of packets that the node itself sends
      */
     record Way(AddressRange to, String device, String source) {}
 
     /**
      * A network on this node.
      *
-     * @param device
-     *            its interface, which has the same name on every node
-     * @param packetSize
-     *            that somebody wants; the mesh may take less
+     * @param device the bridge interface, which has the same name on every node
+     * @param requestedMtu the MTU from the network's options; the mesh's MTU may be lower
      */
     record Bridge(String networkId, String name, String device, SubnetLayout parts, int node, boolean attachable,
             boolean internal, OptionalInt packetSize) {
 
-        /** @param mesh
-         *            how large packets to other nodes may be */
+        /**
+         * @param mesh the mesh's MTU, which limits the size of packets to other nodes
+         */
         int mtu(int mesh) {
             return Math.min(packetSize.orElse(mesh), mesh);
         }
@@ -90,23 +77,29 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
             return parts.gateway(node);
         }
 
-        /** From which the engine gives addresses to containers that bring none: none but the gateway's if nobody may join by hand. */
+        /**
+         * Returns the range from which the engine allocates addresses to containers without a fixed one. Contains only
+         * the gateway if the network is not attachable.
+         */
         AddressRange given() {
             return attachable ? parts.attached(node) : own().part(32, 1);
         }
 
-        /** How the node itself gets to the containers: the rest of the range is elsewhere. */
+        /** Returns the route from the node to its local containers; the rest of the subnet is on other nodes. */
         Way way() {
             return new Way(own(), device, gateway());
         }
     }
 
-    /** WireGuard takes nothing of what it is told if one key is none. */
+    /** WireGuard rejects the whole configuration if a single key is invalid. */
     private static final int KEY_BYTES = 32;
-    /** Interfaces have names of at most 15 characters. */
+    /** Interface names have at most 15 characters. */
     private static final int ID_IN_DEVICE = 10;
 
-    /** Whether the node has a part in networks. If not, or if there have never been any, nothing of the machine is touched. */
+    /**
+     * True if the node participates in networks. If it does not, or if no network has ever existed, the host is left
+     * untouched.
+     */
     static boolean concerns(NetworkTable table, String nodeId) {
         return AddressRange.parse(table.mesh().getSubnet()).isPresent() && self(table, nodeId).isPresent();
     }
@@ -116,12 +109,10 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
     }
 
     /**
-     * Of a node that has a part in networks.
+     * Computes the data path of a node that participates in networks.
      *
-     * @param meshDevice
-     *            name of the interface to the other nodes
-     * @param machine
-     *            what it has now: addresses of others stay theirs
+     * @param meshDevice name of the interface to the other nodes
+     * @param host the host's current state; a network that overlaps a foreign route is rejected
      */
     static DataPath of(NetworkTable table, String nodeId, String meshDevice, HostNetworkState machine) {
         AddressRange mesh = AddressRange.parse(table.mesh().getSubnet()).orElseThrow();
@@ -137,7 +128,10 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
         return of(new NetworkTable(rest.build(), table.routes()), mesh, self, meshDevice, refused);
     }
 
-    /** One that is there already came before the others. */
+    /**
+     * Returns the network's overlap with a foreign route, if any. A network whose bridge already exists came first and
+     * has precedence.
+     */
     private static Optional<String> obstacle(MeshNetwork network, SubnetLayout parts, HostNetworkState machine) {
         return machine.link(device(network.getId())).isPresent()
                 ? Optional.empty()
@@ -160,7 +154,8 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
         List<Way> ways = new ArrayList<>();
         ways.add(new Way(mesh, meshDevice, address));
         for (SubnetLayout network : networks) {
-            // Two halves go before the whole range, which the network's own bridge claims, and need no change when nodes come and go.
+            // Two halves are more specific than the whole subnet, which the network's own bridge claims, and need no
+            // update when nodes join or leave.
             int half = network.range().prefix() + 1;
             ways.add(new Way(network.range().part(half, 0), meshDevice, address));
             ways.add(new Way(network.range().part(half, 1), meshDevice, address));
@@ -183,7 +178,7 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
                 Stream.concat(Stream.of(mesh.part(32, node.getNumber())), parts).toList());
     }
 
-    /** Empty if the node has no part of it. */
+    /** Returns the network's bridge on a node; empty if the subnet has no range for that node. */
     private static Optional<Bridge> bridge(MeshNetwork network, int node) {
         return parts(network).filter(parts -> node <= parts.nodes())
                 .map(parts -> new Bridge(network.getId(), network.getName(), device(network.getId()), parts, node,
@@ -191,7 +186,7 @@ record DataPath(String address, String second, List<Peer> peers, List<Way> ways,
                         packetSize(network.getNetwork())));
     }
 
-    /** A network of an earlier version may have an option that says nothing. */
+    /** Parses the MTU option. A network created by an earlier version may have an invalid value, which is ignored. */
     private static OptionalInt packetSize(Network network) {
         return network.getOptionsList().stream()
                 .filter(option -> option.getKey().equals(Mtu.OPTION))

@@ -19,31 +19,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The networks of the container engine through which containers join ours: one for each that a task of this node needs or that anybody may join.
- * It stays until the network is removed from the cluster.
+ * Manages the engine's bridge networks through which containers join overlay networks. A bridge is created for each
+ * network that is attachable or that a task on this node needs, and remains until the network is removed from the
+ * cluster.
  */
 final class EngineBridges {
 
     private static final Logger log = LoggerFactory.getLogger(EngineBridges.class);
 
-    /** These mean something else to engines, whether they are there or not. */
+    /** Names with a special meaning to engines, whether or not such a network exists. */
     private static final Set<String> RESERVED = Set.of("bridge", "host", "none", "default");
 
     private final DockerNetworks engine;
-    /** Networks that tasks of this node asked for. */
+    /** Ids of the networks that tasks on this node have requested. */
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
     private volatile Map<String, Present> present = Map.of();
     private volatile Map<String, String> troubles = Map.of();
 
     /**
-     * One that is there.
+     * A bridge that exists in the engine.
      *
-     * @param name
-     *            what the engine calls it
-     * @param since
-     *            when it was made, as {@link System#nanoTime} says
-     * @param outdated
-     *            whether other nodes don't reach it
+     * @param name the engine's name for the network
+     * @param createdNanos when the bridge was created or first seen, per {@link System#nanoTime}
+     * @param outdated true if the engine blocks traffic from other nodes to the bridge
      */
     record Present(String name, long since, boolean outdated) {}
 
@@ -51,17 +49,17 @@ final class EngineBridges {
         this.engine = engine;
     }
 
-    /** From the next round on it is there. */
+    /** Requests that the next reconciliation create the network's bridge. */
     void ask(String networkId) {
         asked.add(networkId);
     }
 
-    /** Empty if it is not there. */
+    /** Returns the network's bridge; empty if it does not exist. */
     Optional<Present> present(String networkId) {
         return Optional.ofNullable(present.get(networkId));
     }
 
-    /** Those that have to be made anew when nothing is in them any more. */
+    /** Returns the ids of the networks whose bridges must be recreated once no container is attached. */
     List<String> outdated() {
         return present.entrySet().stream()
                 .filter(network -> network.getValue().outdated())
@@ -70,15 +68,15 @@ final class EngineBridges {
                 .toList();
     }
 
-    /** Why the engine can't make it. */
+    /** Returns the reason why the engine failed to create or remove the network's bridge. */
     Optional<String> trouble(String networkId) {
         return Optional.ofNullable(troubles.get(networkId));
     }
 
     /**
-     * Makes and removes what differs. A network in trouble holds up no other.
+     * Creates and removes bridges to match the data path. A failure of one network does not block the others.
      *
-     * @return whether something was made
+     * @return true if a bridge was created or newly found
      */
     boolean make(DataPath path, int mtu) throws IOException, InterruptedException {
         List<Found> found = new ArrayList<>(list());
@@ -128,7 +126,10 @@ final class EngineBridges {
         return more;
     }
 
-    /** Only the engine knows for sure whether something is in it. */
+    /**
+     * Tries to remove an outdated bridge, because only the engine can reliably determine whether containers are
+     * attached.
+     */
     private boolean remove(Found network) throws InterruptedException {
         try {
             engine.remove(network);
@@ -160,12 +161,15 @@ final class EngineBridges {
         }
     }
 
-    /** The node may have got another number since. */
+    /** Compares subnet and gateway, because the node's mesh number may have changed since the bridge was created. */
     private static boolean isLike(Found network, Bridge bridge) {
         return network.subnet().equals(bridge.range().toString()) && network.gateway().equals(bridge.gateway());
     }
 
-    /** Its own, by which people join it, unless somebody else's network has that on this machine. */
+    /**
+     * Returns the overlay network's own name, by which users attach, unless a foreign network on this host has that
+     * name.
+     */
     static String freeName(Bridge bridge, Set<String> taken) {
         return taken.contains(bridge.name()) ? bridge.name() + "-" + bridge.networkId() : bridge.name();
     }
@@ -176,7 +180,7 @@ final class EngineBridges {
                 bridge.given().toString(), bridge.gateway(), bridge.mtu(mtu));
     }
 
-    /** Removes all, whatever cluster they are from. */
+    /** Removes the bridges of all overlay networks, regardless of their cluster. */
     void clear() throws IOException, InterruptedException {
         Map<String, String> failed = new HashMap<>();
         for (Found network : list()) {

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Our place in firewalld, which lets nobody else add rules to its table. What comes through an interface that is in no zone it takes for strangers'.
- * The bridges of networks are Docker's, which gives them a zone itself.
+ * Adds Mure's interfaces to firewalld's trusted zone. firewalld allows no foreign rules in its table, and treats
+ * traffic from an interface without a zone as untrusted. Docker assigns a zone to the bridges of networks itself.
  */
 final class FirewalldZone {
 
@@ -25,7 +25,7 @@ final class FirewalldZone {
         this.devices = devices;
     }
 
-    /** Again after each reload, which forgets it. */
+    /** Adds the interfaces to the zone. Must be repeated, because a firewalld reload discards the assignment. */
     void enter() throws InterruptedException {
         String rules = rules();
         for (String device : devices) {
@@ -48,7 +48,10 @@ final class FirewalldZone {
         return rules.contains('"' + device + '"');
     }
 
-    /** Empty where firewalld does not run, or leaves its rules to `iptables`. It takes a second to answer, the kernel none. */
+    /**
+     * Returns firewalld's rules; empty if firewalld is not running or uses the {@code iptables} backend. Reads them
+     * from the kernel, because firewalld takes a second to respond.
+     */
     private String rules() throws InterruptedException {
         try {
             return commands.has(PROGRAM) ? commands.run("nft", "list", "table", "inet", "firewalld") : "";

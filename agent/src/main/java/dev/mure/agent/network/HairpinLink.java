@@ -4,23 +4,26 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A cable from this machine to itself. What goes through it arrives a second time: the kernel can send a packet elsewhere only when it arrives, and by
- * then the machine's own firewall has not been asked yet.
+ * A veth pair from this host to itself, through which a packet arrives a second time. Needed because the kernel can
+ * DNAT a packet only on arrival, before the host's own firewall has filtered it.
  */
 final class HairpinLink {
 
-    /** Where packets arrive again. */
+    /** The interface on which packets arrive the second time. */
     static final String DEVICE = "mure-ports";
 
     private static final String ENTRANCE = "mure-ports-out";
 
-    /** The kernel looks where packets come from only if an interface has an address. Nobody asks this one. */
+    /**
+     * The kernel validates a packet's source only on an interface that has an address. The address is never a real
+     * destination.
+     */
     private static final String ADDRESS = "127.73.73.1";
 
-    /** Statement of a rule that sends a packet through it as well. */
+    /** The nftables statement that sends a copy of a packet through the link. */
     static final String SEND = "dup to " + ADDRESS + " device \"" + ENTRANCE + "\"";
 
-    /** Both ends have one hardware address, so that neither has to be asked for it. */
+    /** Both ends share one MAC address, so that no ARP is needed. */
     private static final String SCRIPT = """
             set -e
             cd /proc/sys/net/ipv4/conf

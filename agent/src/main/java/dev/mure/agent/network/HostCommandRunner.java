@@ -16,11 +16,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** Programs of this machine. */
+/** Runs commands on this host. */
 public final class HostCommandRunner implements CommandRunner {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);
-    /** Something that a program left running may hold on to its output. */
+    /**
+     * Maximum wait for output after the process has exited, because a child that it left running may hold the pipes
+     * open.
+     */
     private static final Duration AFTER_END = Duration.ofSeconds(2);
     private static final int MAX_OUTPUT = 32 << 20;
     private static final int MAX_REASON = 300;
@@ -35,7 +38,7 @@ public final class HostCommandRunner implements CommandRunner {
         return new HostCommandRunner(List.of());
     }
 
-    /** Those that see a network namespace instead of the machine's own network. */
+    /** Returns a runner whose commands run in a network namespace instead of the host's network. */
     static HostCommandRunner inNamespace(String name) {
         return new HostCommandRunner(List.of("ip", "netns", "exec", name));
     }
@@ -87,7 +90,10 @@ public final class HostCommandRunner implements CommandRunner {
         }
     }
 
-    /** Whoever does not read all of it says why. */
+    /**
+     * Writes the process's input. Ignores failures, because a process that stops reading early reports the reason
+     * itself.
+     */
     private static void write(Process process, String input) {
         try (OutputStream stream = process.getOutputStream()) {
             stream.write(input.getBytes(StandardCharsets.UTF_8));
@@ -120,7 +126,10 @@ public final class HostCommandRunner implements CommandRunner {
         }
     }
 
-    /** The first line that says something. What is in a frame is a notice, which `wireguard-go` prints whatever happens. */
+    /**
+     * Returns the first non-empty line. Skips lines with box-drawing characters: {@code wireguard-go} always prints a
+     * framed notice.
+     */
     private static String reason(int status, String errors, String output) {
         return Stream.of(errors, output)
                 .flatMap(String::lines)

@@ -12,41 +12,42 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Interfaces and routes of the machine, as `ip` tells them. Pure. */
+/** The host's interfaces and routes, as reported by {@code ip}. Pure. */
 record HostNetworkState(List<Link> links, List<Way> routes) {
 
-    /** What every underlay has unless it says something else. */
+    /** The underlay's MTU if no route reveals it. */
     private static final int USUAL_MTU = 1500;
-    /** What WireGuard adds to a packet over IPv6; 20 less over IPv4. */
+    /** Bytes that WireGuard adds to a packet over IPv6; 20 fewer over IPv4. */
     private static final int OVERHEAD = 80;
     private static final int LARGEST_MTU = 8920;
     private static final int SMALLEST_MTU = 576;
-    /** A longer one is a way out into the world, as VPNs set it beside the default route. */
+    /**
+     * A route with a shorter prefix is treated as a default route, such as those that VPNs add alongside the real one.
+     */
     private static final int SHORTEST_PREFIX = 8;
 
     /**
-     * An interface.
+     * A network interface.
      *
-     * @param master
-     *            the bridge that it belongs to, or empty
-     * @param hairpin
-     *            whether it gets back what came from it; of members of a bridge
-     * @param filtered
-     *            whether packets between its members go through the firewall; of bridges
+     * @param master the bridge that the interface belongs to, or empty
+     * @param hairpin true if a bridge port is in hairpin mode, and so can receive its own packets
+     * @param filtered true if a bridge passes the packets between its ports through the firewall
      */
     record Link(int index, String name, int mtu, boolean up, String master, boolean hairpin, boolean filtered,
             List<String> addresses) {}
 
-    /** A route of the main table, or of another that is not the kernel's own. */
+    /**
+     * A unicast route.
+     *
+     * @param main true if the route is in the main table
+     */
     record Way(AddressRange to, String device, String source, boolean main) {}
 
     /**
-     * Reads what `ip -j` prints.
+     * Parses the output of {@code ip -j}.
      *
-     * @param links
-     *            of `ip -j -d addr`
-     * @param routes
-     *            of `ip -j -4 route show table all`
+     * @param links the output of {@code ip -j -d addr}
+     * @param routes the output of {@code ip -j -4 route show table all}
      */
     static HostNetworkState parse(String links, String routes) throws IOException {
         try {
@@ -102,7 +103,7 @@ record HostNetworkState(List<Link> links, List<Way> routes) {
         return links.stream().filter(link -> link.name().equals(name)).findFirst();
     }
 
-    /** How large packets in the mesh may be, so that each fits into one of the network between those nodes. */
+    /** Returns the largest mesh MTU with which a packet still fits into one underlay packet to each of the peers. */
     int meshMtu(List<String> peers) {
         List<AddressRange> places = peers.stream().flatMap(peer -> AddressRange.parse(peer).stream()).toList();
         int underlay = (places.isEmpty() ? List.of(new AddressRange(0, 0)) : places).stream()
@@ -119,19 +120,22 @@ record HostNetworkState(List<Link> links, List<Way> routes) {
                 .max(Comparator.comparingInt(way -> way.to().prefix()));
     }
 
-    /** What the machine reaches without Mure, whose interfaces begin with the same letters. */
+    /** Returns the routes that do not belong to Mure, whose interface names share a prefix. Excludes default routes. */
     List<Way> foreign() {
         return routes.stream()
                 .filter(way -> way.to().prefix() >= SHORTEST_PREFIX && !isOurs(way.device()))
                 .toList();
     }
 
-    /** Whether what goes there stays with Mure, or on this machine. */
+    /** True for Mure's interfaces and for loopback. */
     static boolean isOurs(String device) {
         return device.startsWith("mure-") || device.equals("lo");
     }
 
-    /** The machine's own addresses outside of networks; when they change, WireGuard has to be told anew where others are. */
+    /**
+     * Returns the host's addresses outside of overlay networks. When they change, WireGuard's peer endpoints must be
+     * configured again.
+     */
     List<String> ownAddresses() {
         return links.stream()
                 .filter(link -> !link.name().startsWith("mure-") && link.master().isEmpty())

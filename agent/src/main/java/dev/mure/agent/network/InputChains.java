@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The chains of other people's nftables tables that decide what programs of this machine get. Those that drop what they don't know get a rule that
- * lets pass what has our mark.
+ * Manages the input chains of foreign nftables tables. Each chain that drops by default gets a rule that accepts
+ * packets with Mure's mark.
  */
 final class InputChains {
 
@@ -21,10 +21,13 @@ final class InputChains {
     private static final Pattern TABLE = Pattern.compile("table (\\S+ \\S+) \\{");
     private static final Pattern CHAIN = Pattern.compile("\\s+chain (\\S+) \\{");
     private static final Pattern INPUT = Pattern.compile("\\s+type filter hook input .*");
-    /** As its policy, or as its last rule. */
+    /** Matches a chain that drops by its policy or by its last rule. */
     private static final Pattern DROPS =
             Pattern.compile("policy drop;|\\n\\s+(counter packets \\d+ bytes \\d+ )?(drop|reject)[^\\n]*\\n\\s*}");
-    /** Those of `iptables`, whose rules it has to make itself, those of firewalld, which lets nobody else do it, and our own. */
+    /**
+     * Chains to skip: those of {@code iptables}, which must manage its own rules; those of firewalld, which allows no
+     * foreign rules; Mure's own; and those of other families.
+     */
     private static final Pattern NOT_MEANT =
             Pattern.compile("ip filter INPUT|\\S+ (firewalld|mure|mure_ports) \\S+|(ip6|bridge|arp) .*");
 
@@ -38,7 +41,7 @@ final class InputChains {
         this.commands = commands;
     }
 
-    /** Adds what is missing. */
+    /** Adds the accept rule to each chain that needs it and lacks it. */
     void letPass() throws IOException, InterruptedException {
         for (String chain : all()) {
             try {
@@ -73,7 +76,7 @@ final class InputChains {
         return parse(commands.run("nft", "list", "chains"));
     }
 
-    /** Their families, tables and names. */
+    /** Returns the input chains, each as its family, table and name. */
     static List<String> parse(String text) {
         List<String> found = new ArrayList<>();
         String table = "";

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Makes interfaces, routes and settings of the machine's kernel what they should be, and touches none of others. */
+/** Reconciles the kernel's interfaces, routes and sysctls with the data path, and leaves foreign ones untouched. */
 final class KernelConfigurator {
 
     private static final Duration RECENT = Duration.ofSeconds(5);
@@ -24,24 +24,21 @@ final class KernelConfigurator {
     private Optional<MeshLink> mesh = Optional.empty();
     private Optional<Seen> seen = Optional.empty();
 
-    /** What was made, and of which machine at which time. */
+    /**
+     * The last applied configuration, with the host state on which it was based and the time of the last full
+     * reconciliation.
+     */
     private record Seen(Made made, HostNetworkState machine, long at) {}
 
     /**
-     * What was made.
+     * The configuration that was applied to the kernel.
      *
-     * @param table
-     *            what was said
-     * @param path
-     *            what follows from that on this machine
-     * @param mtu
-     *            how large packets in networks may be
-     * @param bridges
-     *            interfaces of networks that are ready for containers
-     * @param detours
-     *            ways of others that go before ours
-     * @param begun
-     *            when the machine was looked at for it, as {@link System#nanoTime} says
+     * @param table the input from the managers
+     * @param path the data path derived from the table for this host
+     * @param mtu the MTU of overlay networks
+     * @param bridges the bridge interfaces that are ready for containers
+     * @param conflictingRoutes foreign routes that take precedence over Mure's
+     * @param startedNanos when the host state was read, per {@link System#nanoTime}
      */
     record Made(NetworkTable table, DataPath path, int mtu, Set<String> bridges, List<HostNetworkState.Way> detours,
             long begun) {}
@@ -53,7 +50,7 @@ final class KernelConfigurator {
         this.rules = new NftablesTable(commands, device);
     }
 
-    /** Changes what differs. */
+    /** Reads the host state and applies the differences. */
     Made make(NetworkTable table) throws IOException, InterruptedException {
         seen = Optional.empty();
         long begun = System.nanoTime();
@@ -85,8 +82,9 @@ final class KernelConfigurator {
     }
 
     /**
-     * The same in a fraction of the time, because stops of tasks wait for it: where only virtual IPs lead elsewhere, and the rest was looked at
-     * just now. Else empty, and nothing is done.
+     * Fast path that replaces only the nftables table, because task stops wait for route changes. Applies if only the
+     * targets of virtual IPs have changed and a full reconciliation ran recently; otherwise does nothing and returns
+     * empty.
      */
     Optional<Made> makeQuickly(NetworkTable table) throws IOException, InterruptedException {
         Optional<Seen> recent = seen.filter(before -> System.nanoTime() - before.at < RECENT.toNanos()
@@ -104,7 +102,7 @@ final class KernelConfigurator {
         return Optional.of(made);
     }
 
-    /** Whether the interface to other nodes is there, whoever made it. */
+    /** True if the mesh interface exists, even if an earlier agent created it. */
     boolean hasMesh() throws IOException, InterruptedException {
         return commands.has("ip") && look(commands).link(device).isPresent();
     }
@@ -122,7 +120,10 @@ final class KernelConfigurator {
                 commands.run("ip", "-j", "-4", "route", "show", "table", "all"));
     }
 
-    /** What `ip` has to change: routes, and how bridges treat packets between their containers. */
+    /**
+     * Returns the {@code ip} batch commands that update the routes and the handling of packets between the containers
+     * of a bridge.
+     */
     static List<String> changes(DataPath path, List<Bridge> bridges, HostNetworkState machine, String device) {
         List<String> changes = new ArrayList<>();
         List<Way> wanted = Stream.concat(path.ways().stream(), bridges.stream().map(Bridge::way)).toList();
@@ -142,7 +143,7 @@ final class KernelConfigurator {
             if (machine.link(bridge.device()).filter(Link::filtered).isEmpty()) {
                 changes.add("link set dev " + bridge.device() + " type bridge nf_call_iptables 1");
             }
-            // A task that calls its service's address may get itself.
+            // A task that connects to its service's virtual IP may be routed to itself.
             machine.links().stream()
                     .filter(link -> link.master().equals(bridge.device()) && !link.hairpin())
                     .forEach(link -> changes.add("link set dev " + link.name() + " type bridge_slave hairpin on"));
@@ -150,7 +151,7 @@ final class KernelConfigurator {
         return changes;
     }
 
-    /** The host answers for containers elsewhere, and at once. */
+    /** Enables forwarding, and proxy ARP without delay for containers on other nodes. */
     private void settings(List<Bridge> bridges) throws IOException, InterruptedException {
         StringBuilder script = new StringBuilder("""
                 set -e
@@ -158,7 +159,8 @@ final class KernelConfigurator {
                 echo 1 > ipv4/ip_forward
                 """);
         if (!bridges.isEmpty()) {
-            // Without that module answers between containers of one bridge don't get their virtual IP back. Bridges of others stay without it.
+            // Without br_netfilter, replies between containers of one bridge do not get the virtual IP restored as
+            // their source. Filtering stays disabled for foreign bridges.
             script.append("""
                     if ! [ -e bridge ]; then
                       modprobe br_netfilter
@@ -176,12 +178,12 @@ final class KernelConfigurator {
         String _ = commands.run(script.toString(), List.of("sh"));
     }
 
-    /** The agent ends, and all the rest goes on. */
+    /** Redirects DNS queries to other nodes when the agent exits. Everything else keeps working. */
     void leaveNamesToOthers() throws IOException, InterruptedException {
         rules.leaveNamesToOthers();
     }
 
-    /** Takes away all that was made; again is harmless. */
+    /** Removes everything that was configured. Idempotent. */
     void clear() throws IOException, InterruptedException {
         rules.clear();
         if (look(commands).link(device).isPresent()) {

@@ -2,15 +2,21 @@ package dev.mure.agent.network;
 
 import java.io.IOException;
 
-/** A rule in a chain of `iptables`: it lets pass what has our mark. What a table of ours accepts, others would still drop. */
+/**
+ * An {@code iptables} rule that accepts packets with Mure's mark. Needed because other tables can still drop a packet
+ * that Mure's table accepts.
+ */
 final class MarkRule {
 
-    /** Packets with it are let through. */
+    /** Packets with this mark are accepted. */
     static final String MARK = "0x2000000";
 
-    /** Docker asks there what users want. An engine that filters without iptables has no such chain, and one that is not there yet makes it later. */
+    /**
+     * Docker's chain for user rules. An engine that filters without iptables has no such chain, and an engine that has
+     * not started yet creates it later.
+     */
     static final String DOCKER = "DOCKER-USER";
-    /** What programs of the machine get. */
+    /** The chain for packets addressed to the host's own processes. */
     static final String INPUT = "INPUT";
 
     private final CommandRunner commands;
@@ -29,11 +35,11 @@ final class MarkRule {
 
     void remove() throws IOException, InterruptedException {
         while (commands.has("iptables") && run("-D")) {
-            // There is one, unless somebody repeated it.
+            // Normally there is one rule, but it may have been duplicated.
         }
     }
 
-    /** Whether it could be done. */
+    /** Returns false if the chain or the rule does not exist. */
     private boolean run(String action) throws IOException, InterruptedException {
         try {
             String _ = commands.run("iptables", "-w", "5", action, chain, "-m", "mark", "--mark", MARK + "/" + MARK,

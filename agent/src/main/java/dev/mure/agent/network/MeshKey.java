@@ -15,12 +15,12 @@ import java.security.spec.XECPublicKeySpec;
 import java.util.Base64;
 import javax.crypto.KeyAgreement;
 
-/** The node's key for WireGuard. The file is as `wg genkey` would write it, and only its owner reads it. */
+/** The node's WireGuard key pair. The file has the format of {@code wg genkey} and is readable only by its owner. */
 final class MeshKey {
 
     private static final String CURVE = "X25519";
     private static final int BYTES = 32;
-    /** Of which every public key is a multiple. */
+    /** The X25519 base point, of which every public key is a multiple. */
     private static final BigInteger BASE_POINT = BigInteger.valueOf(9);
 
     private final String secret;
@@ -31,7 +31,7 @@ final class MeshKey {
         this.publicKey = publicKey;
     }
 
-    /** Makes one if there is none. */
+    /** Loads the key, and generates it first if the file does not exist. */
     static MeshKey open(Path file) throws IOException {
         try {
             if (!Files.exists(file)) {
@@ -61,7 +61,7 @@ final class MeshKey {
         return product.generateSecret();
     }
 
-    /** In Base64, for WireGuard only. */
+    /** Returns the private key in Base64; only for configuring WireGuard. */
     String secret() {
         return secret;
     }

@@ -9,14 +9,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The interface of WireGuard through which this node reaches the others. */
+/** The WireGuard interface through which this node reaches the other nodes. */
 final class MeshLink {
 
-    /** Keeps firewalls between nodes open, and has a node that was started anew tell the others so at once. */
+    /** Keeps firewalls between nodes open, and makes a restarted node contact its peers immediately. */
     private static final int KEEPALIVE_SECONDS = 25;
 
     static final String COMPLETE = "# complete";
-    /** An agent that is killed before it has said anything would leave an interface without key and peers, until it is back. */
+    /**
+     * Applies the configuration only if it arrived completely. Otherwise an agent that is killed before writing it
+     * would leave the interface without key and peers until the agent restarts.
+     */
     static final String SYNC = "config=$(cat); case $config in *'" + COMPLETE
             + "') printf '%s\\n' \"$config\" | wg syncconf \"$0\" /dev/stdin ;; esac";
 
@@ -27,7 +30,7 @@ final class MeshLink {
     private final PeerAddressResolver places = new PeerAddressResolver();
     private Optional<Told> told = Optional.empty();
 
-    /** What WireGuard was told last, and when it would have to be told again. */
+    /** The configuration last applied to WireGuard, with the inputs whose change requires applying it again. */
     private record Told(int index, List<String> ownAddresses, String config) {}
 
     MeshLink(CommandRunner commands, String device, int port, MeshKey key) {
@@ -37,7 +40,7 @@ final class MeshLink {
         this.key = key;
     }
 
-    /** Makes it if it is not there. */
+    /** Creates the interface; falls back to {@code wireguard-go} if the kernel cannot. */
     void make() throws IOException, InterruptedException {
         try {
             String _ = commands.run("ip", "link", "add", device, "type", "wireguard");
@@ -45,22 +48,23 @@ final class MeshLink {
             if (!commands.has("wireguard-go")) {
                 throw e;
             }
-            // In a session of its own it outlives the agent, whoever ends that.
+            // In its own session the process outlives the agent, no matter how the agent is terminated.
             String _ = commands.run("setsid", "wireguard-go", device);
         }
     }
 
     /**
-     * Tells it who is where, and how large packets may be.
+     * Configures the peers, the MTU and the address.
      *
-     * @return that size
+     * @return the MTU
      */
     int set(DataPath path, HostNetworkState machine) throws IOException, InterruptedException {
         Link link = machine.link(device).orElseThrow(() -> new IOException("interface " + device + " is gone"));
         Told now = new Told(link.index(), machine.ownAddresses(), config(path.peers(), KEEPALIVE_SECONDS));
         if (!told.equals(Optional.of(now))) {
             if (told.isPresent()) {
-                // With a keepalive that is new it sends something at once, from which others learn where this node is now.
+                // Re-enabling the keep-alive sends a packet immediately, from which the peers learn this node's current
+                // address.
                 String _ = sync(config(path.peers(), 0));
             }
             String _ = sync(now.config);

@@ -11,7 +11,10 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets one agent of a machine have the interface to other nodes. A lock ends with its program, so the next one takes over what is there. */
+/**
+ * A file lock that grants one agent per host the use of an interface. The lock is released when its process exits, so
+ * the next agent takes over the existing interface.
+ */
 final class MeshLock implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(MeshLock.class);
@@ -23,7 +26,10 @@ final class MeshLock implements AutoCloseable {
         this.file = file;
     }
 
-    /** Containers may share a directory and yet have interfaces of their own. */
+    /**
+     * Names the lock after the network namespace too, because containers may share a directory and still have their own
+     * interfaces.
+     */
     static MeshLock of(String device) {
         String name = device;
         try {
@@ -34,14 +40,14 @@ final class MeshLock implements AutoCloseable {
         return new MeshLock(Path.of("/run", name + ".lock"));
     }
 
-    /** Whether it is ours. */
+    /** Acquires the lock if it is free; returns true if this instance holds it. */
     synchronized boolean take() throws IOException {
         if (lock.isEmpty()) {
             FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             try {
                 lock = Optional.ofNullable(channel.tryLock());
             } catch (OverlappingFileLockException e) {
-                lock = Optional.empty(); // Another agent in this very program.
+                lock = Optional.empty(); // Held by another agent in this JVM.
             } finally {
                 if (lock.isEmpty()) {
                     channel.close();
@@ -51,7 +57,7 @@ final class MeshLock implements AutoCloseable {
         return lock.isPresent();
     }
 
-    /** Gives it up and leaves no file. */
+    /** Releases the lock and deletes its file. */
     synchronized void remove() throws IOException {
         if (lock.isPresent()) {
             Files.deleteIfExists(file);

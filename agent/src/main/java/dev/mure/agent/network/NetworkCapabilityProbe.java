@@ -12,13 +12,12 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Whether a machine can have networks. Looks and tries, and changes nothing. */
+/** Checks whether a host supports overlay networks, without changing anything. */
 final class NetworkCapabilityProbe {
 
     private static final Pattern RIGHTS = Pattern.compile("(?m)^CapEff:\\s*([0-9a-f]+)$");
-    /** CAP_NET_ADMIN. */
     private static final int CHANGE_NETWORKS = 12;
-    /** Programs, and the packages that have them. */
+    /** The required executables, with the packages that provide them. */
     private static final Map<String, String> NEEDED =
             new TreeMap<>(Map.of("ip", "iproute2", "nft", "nftables", "wg", "wireguard-tools"));
 
@@ -27,15 +26,14 @@ final class NetworkCapabilityProbe {
     private boolean tried;
 
     /**
-     * @param root
-     *            where `proc`, `sys`, `dev` and `lib` are
+     * @param root the directory that contains {@code proc}, {@code sys}, {@code dev} and {@code lib}
      */
     NetworkCapabilityProbe(Path root, CommandRunner commands) {
         this.root = root;
         this.commands = commands;
     }
 
-    /** What it lacks, in one line; empty if nothing. */
+    /** Returns a one-line description of the first missing prerequisite; empty if none is missing. */
     Optional<String> trouble() throws InterruptedException {
         if (!mayChangeNetworks()) {
             return Optional.of("the agent does not run as root");
@@ -61,7 +59,10 @@ final class NetworkCapabilityProbe {
                         .of("the kernel has no WireGuard, and without /dev/net/tun wireguard-go can't take its place");
     }
 
-    /** Versions say little: distributions bring newer parts to older kernels. So the kernel is asked, until it has agreed once. */
+    /**
+     * Dry-runs sample rules until the kernel has accepted them once. Version numbers are unreliable, because
+     * distributions backport features to older kernels.
+     */
     private Optional<String> refusal() throws InterruptedException {
         if (!tried) {
             try {
@@ -74,7 +75,7 @@ final class NetworkCapabilityProbe {
         return Optional.empty();
     }
 
-    /** Whether it can have rules for packets. */
+    /** True if the agent can install nftables rules. */
     boolean canFilter() {
         return mayChangeNetworks() && commands.has("nft");
     }

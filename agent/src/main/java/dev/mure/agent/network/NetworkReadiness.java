@@ -13,7 +13,9 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether this node can have a part in networks, and what others have to know of it then. */
+/**
+ * Determines whether this node can participate in networks, and builds the membership that it reports to the cluster.
+ */
 final class NetworkReadiness implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(NetworkReadiness.class);
@@ -33,12 +35,10 @@ final class NetworkReadiness implements AutoCloseable {
     }
 
     /**
-     * What others have to know.
+     * Returns the node's public key and foreign ranges, or the reason why it cannot participate.
      *
-     * @param detours
-     *            ways of others that go before ours
-     * @param outdated
-     *            networks that the engine has to have made anew
+     * @param conflictingRoutes foreign routes that take precedence over Mure's
+     * @param outdated ids of the networks whose bridges must be recreated
      */
     NetworkMembership membership(List<HostNetworkState.Way> detours, List<String> outdated) throws InterruptedException {
         try {
@@ -70,7 +70,7 @@ final class NetworkReadiness implements AutoCloseable {
         return NetworkMembership.newBuilder().setTrouble(trouble).build();
     }
 
-    /** Why it can't, in one line; empty if it can. */
+    /** Returns a one-line reason why the node cannot participate; empty if it can. */
     Optional<String> trouble() throws IOException, InterruptedException {
         if (engine.isEmpty()) {
             return Optional.of("its tasks are processes, not containers");
@@ -82,7 +82,7 @@ final class NetworkReadiness implements AutoCloseable {
         return trouble.isPresent() || lock.take() ? trouble : Optional.of(taken());
     }
 
-    /** Fails if another agent of this machine came first. */
+    /** Acquires the mesh lock; fails if another agent on this host holds it. */
     void require() throws IOException {
         if (!lock.take()) {
             throw new IOException(taken());
@@ -93,12 +93,12 @@ final class NetworkReadiness implements AutoCloseable {
         return "another agent of this machine has the interface " + settings.device();
     }
 
-    /** Leaves no trace. */
+    /** Releases the mesh lock and deletes its file. */
     void remove() throws IOException {
         lock.remove();
     }
 
-    /** Lets another agent have the interface. */
+    /** Releases the mesh lock, so that another agent can take over the interface. */
     @Override
     public void close() throws IOException {
         lock.close();

@@ -4,14 +4,14 @@ import dev.mure.v1.Mesh;
 import dev.mure.v1.Route;
 import java.util.List;
 
-/** What managers said of networks at one moment. */
+/** A snapshot of the mesh and the routes that the managers sent. */
 public record NetworkTable(Mesh mesh, List<Route> routes) {
 
     public NetworkTable {
         routes = List.copyOf(routes);
     }
 
-    /** Whether networks are the same by another one: most changes of routes concern published ports only. */
+    /** True if both tables result in the same network configuration. Most route changes affect only published ports. */
     boolean saysTheSame(NetworkTable other) {
         return mesh.equals(other.mesh) && VirtualIps.of(this).equals(VirtualIps.of(other));
     }

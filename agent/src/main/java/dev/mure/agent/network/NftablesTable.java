@@ -10,7 +10,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Our table of the kernel's packet filter, with what else it needs to have an effect. */
+/** Manages Mure's nftables table, and the rules in other firewalls that it needs to take effect. */
 final class NftablesTable {
 
     private static final Pattern TARGETS = Pattern.compile("(?m)^\\s*dnat to .*$");
@@ -21,10 +21,12 @@ final class NftablesTable {
     private final InputChains inputChains;
     private final FirewalldZone zone;
     private Optional<DataPath> made = Optional.empty();
-    /** Addresses to which old flows may still go. */
+    /** Removed targets whose conntrack entries have not been deleted yet. */
     private final Set<String> left = new HashSet<>();
 
-    /** @param device the interface to other nodes */
+    /**
+     * @param device the mesh interface
+     */
     NftablesTable(CommandRunner commands, String device) {
         this.commands = commands;
         this.markRules =
@@ -33,7 +35,7 @@ final class NftablesTable {
         this.zone = new FirewalldZone(commands, List.of(device, HairpinLink.DEVICE));
     }
 
-    /** Looks first whether somebody has changed something. */
+    /** Installs the table if it is missing or outdated, and restores the rules in other firewalls. */
     void make(DataPath path) throws IOException, InterruptedException {
         boolean there = isThere();
         if (there && made.isEmpty()) {
@@ -49,7 +51,7 @@ final class NftablesTable {
         zone.enter();
     }
 
-    /** Replaces the whole table, and has flows forget tasks that are not in it. */
+    /** Replaces the whole table, and deletes the conntrack entries of targets that are no longer in it. */
     void replace(DataPath path) throws IOException, InterruptedException {
         made.ifPresent(before -> left.addAll(before.targets()));
         String _ = commands.run(path.firewall(), List.of("nft", "-f", "-"));
@@ -61,12 +63,12 @@ final class NftablesTable {
         }
     }
 
-    /** Who reloads the firewall wipes all tables. */
+    /** True if the table exists. A firewall reload flushes all tables. */
     private boolean isThere() throws IOException, InterruptedException {
         return commands.run("nft", "list", "tables", "ip").lines().anyMatch(("table ip " + OverlayFirewall.TABLE)::equals);
     }
 
-    /** Those of an agent that ran before this one. */
+    /** Returns the targets in the installed table, which an earlier agent created. */
     private Set<String> targetsBefore() throws IOException, InterruptedException {
         return TARGETS.matcher(commands.run("nft", "list", "table", "ip", OverlayFirewall.TABLE))
                 .results()
@@ -75,7 +77,10 @@ final class NftablesTable {
                 .collect(Collectors.toSet());
     }
 
-    /** What comes over UDP would go there as long as it comes, and so would a connection that is tried again from the same port. */
+    /**
+     * Deletes the flows to an address. Otherwise a UDP flow would stick to it for as long as datagrams arrive, and so
+     * would a TCP connection attempt that is retried from the same port.
+     */
     private void forget(String address) throws IOException, InterruptedException {
         if (commands.has("conntrack")) {
             forget("-p", "udp", "-r", address);
@@ -95,7 +100,7 @@ final class NftablesTable {
         }
     }
 
-    /** The agent ends, and all the rest goes on. */
+    /** Redirects DNS queries to other nodes when the agent exits. Everything else keeps working. */
     void leaveNamesToOthers() throws IOException, InterruptedException {
         if (made.isPresent()) {
             String _ = commands.run(OverlayFirewall.AWAY, List.of("nft", "-f", "-"));

@@ -22,24 +22,24 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This node's part in networks. All that it makes stays when it is closed, and the next one takes it over. */
+/**
+ * Manages this node's participation in overlay networks. Everything that it configures remains after {@link #close},
+ * and the next agent takes it over.
+ */
 public final class NodeNetworks implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(NodeNetworks.class);
 
-    /** A reload of the firewall wipes what was made; so long it may be gone. */
+    /** Bounds how long the rules stay missing after a firewall reload has flushed them. */
     private static final Duration PERIOD = Duration.ofSeconds(5);
     private static final Duration ENGINE_PERIOD = Duration.ofSeconds(15);
 
     /**
-     * What differs between nodes.
+     * Node-specific settings.
      *
-     * @param keyFile
-     *            for the private key, in a directory of the agent's own
-     * @param port
-     *            to which others send, over UDP; asked when there is a network
-     * @param device
-     *            name of the interface to other nodes
+     * @param keyFile file for the private key, in a directory private to the agent
+     * @param port the UDP port to which other nodes send; queried once a network exists
+     * @param device name of the mesh interface
      */
     public record Settings(String nodeId, Path keyFile, IntSupplier port, String device) {
 
@@ -48,10 +48,10 @@ public final class NodeNetworks implements AutoCloseable {
         }
     }
 
-    /** Of what is made for a network: its id. */
+    /** The label that holds the overlay network's id on the engine's bridge. */
     public static final String LABEL = "mure.network";
 
-    /** Leads to other nodes. */
+    /** The WireGuard interface to the other nodes. */
     public static final String MESH_INTERFACE = "mure-wg";
 
     private final Settings settings;
@@ -65,18 +65,20 @@ public final class NodeNetworks implements AutoCloseable {
     private volatile CompletableFuture<Void> followed = new CompletableFuture<>();
 
     private final AtomicBoolean changed = new AtomicBoolean();
-    /** Others should know of something soon. */
+    /** Signals that the membership has changed and should be reported soon. */
     private final Semaphore news = new Semaphore(0);
     private boolean ended;
 
-    /** What goes on from the first network on. An engine that is slow must not hold up the kernel's part, for which stops of tasks wait. */
+    /**
+     * The reconcile loops, which start with the first network. They are separate so that a slow engine does not delay
+     * the kernel updates for which task stops wait.
+     */
     private record Work(ReconcileLoop kernel, ReconcileLoop engine) {}
 
     /**
-     * Changes nothing yet.
+     * Changes nothing on the host yet.
      *
-     * @param engine
-     *            whose containers join; empty if tasks are no containers
+     * @param engine the engine whose containers join the networks; empty if tasks are not containers
      */
     public NodeNetworks(Settings settings, CommandRunner commands, Optional<DockerNetworks> engine) {
         this.settings = settings;
@@ -86,19 +88,25 @@ public final class NodeNetworks implements AutoCloseable {
         this.kernel = new KernelConfigurator(commands, settings);
     }
 
-    /** What the cluster is told of it: key and ranges, or why it can't take part. May ask the engine. */
+    /**
+     * Returns the membership to report to the cluster: the public key and ranges, or the reason why the node cannot
+     * participate. May call the engine.
+     */
     public NetworkMembership membership() throws InterruptedException {
         return admission.membership(made.map(KernelConfigurator.Made::detours).orElse(List.of()),
                 bridges.map(EngineBridges::outdated).orElse(List.of()));
     }
 
-    /** Waits until there is something new to tell the cluster, for so long at most. */
+    /** Waits until the membership may have changed, at most for the timeout. */
     public void awaitNews(Duration limit) throws InterruptedException {
         boolean _ = news.tryAcquire(limit.toMillis(), TimeUnit.MILLISECONDS);
         news.drainPermits();
     }
 
-    /** Goes by this table from now on; done when the kernel does, at once where this node has no part in networks. Does not block. */
+    /**
+     * Sets the desired table. The future completes when the kernel has been updated, or immediately if this node does
+     * not participate in networks. Does not block.
+     */
     public synchronized CompletableFuture<Void> follow(NetworkTable wanted) {
         if (ended || !DataPath.concerns(wanted, settings.nodeId())) {
             return CompletableFuture.completedFuture(null);
@@ -152,23 +160,22 @@ public final class NodeNetworks implements AutoCloseable {
         }
     }
 
-    /** Containers came or went: looks soon whether something has to be done for them. */
+    /** Schedules a full reconciliation of the kernel, because containers were added or removed. */
     public void changed() {
         changed.set(true);
         work.ifPresent(running -> running.kernel.soon());
     }
 
-    /** Somebody took a network away from the engine: looks soon which. */
+    /** Schedules a reconciliation of the engine's bridges, because one was removed externally. */
     public void lookAtEngine() {
         work.ifPresent(running -> running.engine.soon());
     }
 
     /**
-     * Makes the network on this node if it is not there. Blocks until containers can join it.
+     * Creates the network on this node if necessary, and blocks until containers can join it.
      *
      * @return the name of its Docker network
-     * @throws ContainerRuntimeException
-     *             with one line that says what is in the way
+     * @throws ContainerRuntimeException with a one-line reason
      */
     public String join(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException {
         EngineBridges own = bridges.orElseThrow(() -> failure(networkId, "tasks of this node are no containers"));
@@ -181,7 +188,8 @@ public final class NodeNetworks implements AutoCloseable {
                 continue;
             }
             Work running = work.orElseThrow(() -> failure(networkId, "the agent ends"));
-            // It may have been removed since the last look, or wait for a moment in which nothing is in it.
+            // The bridge may have been removed since the last reconciliation, or may be waiting to be recreated once it
+            // is empty.
             own.ask(networkId);
             await(running.engine.next(), end, networkId, running.engine::trouble);
             Optional<String> trouble =
@@ -200,7 +208,7 @@ public final class NodeNetworks implements AutoCloseable {
         }
     }
 
-    /** Whether the kernel has been told what to do with its interface. */
+    /** True if the kernel has been configured for the network's bridge since the bridge was created. */
     private boolean isReady(String networkId, EngineBridges.Present network) {
         return made.filter(known -> known.bridges().contains(DataPath.device(networkId))
                 && known.begun() - network.since() >= 0).isPresent();
@@ -222,22 +230,27 @@ public final class NodeNetworks implements AutoCloseable {
                 "network " + networkId + " is not on this node: " + reason);
     }
 
-    /** Whether this node reaches the others in the mesh, also if that was made by an agent before this one. */
+    /** True if this node is connected to the mesh, even if an earlier agent created the interface. */
     public boolean isInMesh() throws IOException, InterruptedException {
         return made.isPresent() || (table.isPresent() && kernel.hasMesh());
     }
 
-    /** Of this node in the mesh; empty until the interface is there. */
+    /** Returns this node's mesh address; empty until the interface exists. */
     public Optional<String> meshAddress() {
         return made.map(ready -> ready.path().address());
     }
 
-    /** For containers in networks: this node's and, for when its agent is away, that of others. None until the mesh is there. */
+    /**
+     * Returns the name servers for containers in networks: this node's, and a fallback address for other nodes' while
+     * this agent is down. Empty until the mesh exists.
+     */
     public List<String> nameServers() {
         return made.map(ready -> List.of(ready.path().address(), ready.path().second())).orElse(List.of());
     }
 
-    /** Takes all of it off the machine, when no task is left. Where there was never a network nothing changes. */
+    /**
+     * Removes all network configuration from the host, once no task is left. A no-op if the host never had a network.
+     */
     public void leave() throws InterruptedException {
         stop();
         try {
@@ -267,7 +280,7 @@ public final class NodeNetworks implements AutoCloseable {
         table = Optional.empty();
     }
 
-    /** Leaves everything as it is, but that containers which ask this node for names ask another one. */
+    /** Leaves the configuration in place, except that DNS queries to this node are redirected to other nodes. */
     @Override
     public void close() {
         stop();

@@ -13,40 +13,42 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The node's nftables table: virtual IPs, and who may talk to whom. It takes the place of the one before in one transaction.
+ * Renders the node's nftables table, which implements virtual IPs and network isolation. The table replaces its
+ * predecessor atomically.
  *
- * @param meshDevice
- *            interface to the other nodes
- * @param mesh
- *            addresses of the nodes
- * @param address
- *            the node's own
- * @param second
- *            leads to the name servers of other nodes
- * @param others
- *            addresses of the other nodes
- * @param networks
- *            all of the cluster
- * @param bridges
- *            those that this node has a part of
+ * @param meshDevice the interface to the other nodes
+ * @param mesh the range of the nodes' mesh addresses
+ * @param address this node's mesh address
+ * @param fallbackDnsAddress the address that is translated to the name servers of other nodes
+ * @param peerAddresses the mesh addresses of the other nodes
+ * @param networks all networks of the cluster
+ * @param bridges the networks in which this node has a range
  */
 record OverlayFirewall(String meshDevice, AddressRange mesh, String address, String second, List<String> others,
         List<SubnetLayout> networks, List<Bridge> bridges, VirtualIps virtual) {
 
     static final String TABLE = "mure";
 
-    /** Has containers that nobody told of our name servers ask another node, for the time in which this one's agent is away. */
+    /**
+     * While this node's agent is down, redirects to other nodes the queries of containers that are not configured with
+     * Mure's name servers.
+     */
     static final String AWAY = """
             flush chain ip mure own_names
             add rule ip mure own_names goto names
             """;
 
     /**
-     * `source` keeps containers from sending with addresses of others; what comes through the {@link HairpinLink} has been there before. `pre` and
-     * `out` bring packets of containers and of the node itself to tasks. `guard` lets only those through that are in the same network, and marks
-     * what Docker must not drop: all else is still for the user's own rules to decide, published ports too. `asked` does the same for questions to
-     * our name server, which a firewall would drop that lets in only what it knows. `post` keeps addresses as they are
-     * where Docker would hide them behind the node's.
+     * The static chains:
+     * <ul>
+     * <li>{@code source} prevents containers from spoofing addresses; packets from the {@link HairpinLink} have passed
+     *     it before.
+     * <li>{@code pre} and {@code out} DNAT packets from containers and from the node itself to tasks.
+     * <li>{@code guard} allows only traffic within one network, and marks the packets that Docker must not drop.
+     *     Everything else, including published ports, is left to the user's own rules.
+     * <li>{@code asked} marks queries to the agent's name server, which a default-deny firewall would drop.
+     * <li>{@code post} preserves source addresses that Docker would masquerade.
+     * </ul>
      */
     private static final String RULES = """
              chain source { type filter hook prerouting priority -150;
@@ -88,7 +90,7 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
               ct status dnat oifname $mesh_device masquerade; }
             """;
 
-    /** One with something of each kind, by which a machine can be tried. */
+    /** Returns a sample that uses every kind of rule, for probing a host's support. */
     static OverlayFirewall example() {
         AddressRange mesh = new AddressRange(0x0A7FF000, 20);
         SubnetLayout network = new SubnetLayout(new AddressRange(0x0A400000, 18));
@@ -134,7 +136,7 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
         return bridges.stream().filter(which::apply).map(bridge -> range.apply(bridge).toString());
     }
 
-    /** Tasks of this node that a virtual IP can lead back to. */
+    /** Returns the tasks on this node, which a virtual IP can route back to themselves. */
     private Stream<String> own() {
         return virtual.targets().stream()
                 .filter(task -> AddressRange.parse(task)
@@ -152,7 +154,7 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
         return all.isEmpty() ? "" : " elements = { " + String.join(", ", all) + " };";
     }
 
-    /** A chain for each virtual IP, in which its tasks take turns. */
+    /** Renders one chain per virtual IP, which balances over its tasks round-robin. */
     private String services() {
         List<String> chains = new ArrayList<>();
         List<String> places = new ArrayList<>();
@@ -167,7 +169,7 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
         return String.join("", chains) + " map services { type ipv4_addr : verdict;" + elements(places) + " }\n";
     }
 
-    /** Another one each time. */
+    /** Returns an expression that selects the addresses round-robin. */
     static String turns(List<String> all) {
         return all.size() == 1
                 ? all.getFirst()

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Where nodes are that are known by name. Looks names up again and again, and keeps nobody waiting for that. */
+/**
+ * Resolves the host names of peers. Caches the results and refreshes them in the background, so callers never block.
+ */
 final class PeerAddressResolver {
 
     private static final Duration AGE = Duration.ofSeconds(30);
@@ -18,7 +20,7 @@ final class PeerAddressResolver {
 
     private final Map<String, Found> names = new ConcurrentHashMap<>();
 
-    /** Without a name; empty if it is not known yet. */
+    /** Returns the endpoint with an IP address as its host; empty if the name has not been resolved yet. */
     Optional<NodeAddress> of(String place) {
         Optional<NodeAddress> parsed = NodeAddress.parse(place);
         return parsed.filter(address -> isLiteral(address.host())).or(() -> parsed.flatMap(this::known));
@@ -49,7 +51,7 @@ final class PeerAddressResolver {
                     new Found(Optional.of(new NodeAddress(first.getAddress().getHostAddress(), named.port())),
                             System.nanoTime()));
         } catch (UnknownHostException e) {
-            return; // What was known stays.
+            return; // Keep the cached address.
         }
     }
 }

@@ -21,37 +21,34 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The node's nftables rules for published ports. Nearly all of them are for the time in which no agent takes what comes there.
+ * Renders the node's nftables rules for published ports. Nearly all of them apply only while no agent is listening.
  *
- * @param open
- *            the ports
- * @param ways
- *            where the kernel brings what comes to them; has some of them
- * @param answers
- *            whether answers to clients' addresses come to the agent if it called from there
+ * @param open the published ports, each with the addresses to which it is restricted; none for all
+ * @param forwards the DNAT targets of those ports that have any
+ * @param returnPath true if replies to client addresses that the agent used as its source are routed back to the agent
  */
 record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> ways, boolean answers) {
 
     static final String TABLE = "mure_ports";
 
-    /** Packets with this mark are for this machine, whatever their address. */
+    /** Packets with this mark are delivered locally, regardless of their destination address. */
     static final String OWN_MARK = "0x4000000";
 
     /**
-     * Packets with it come a second time, to be brought to a task, and are to seem to come from this machine. Their connections have it too: others
-     * may use it for something else.
+     * Marks packets that arrive a second time, to be forwarded to a task and masqueraded. Their connections carry the
+     * mark too, because other software may use the same packet mark.
      */
     private static final String MARK = "0x8000000";
     private static final String ALL_BUT_MARK = "0xf7ffffff";
 
     private static final Duration HOLD = Duration.ofSeconds(60);
 
-    /** Agents answer there who asks for names. */
+    /** The port on which agents serve DNS. */
     private static final int NAMES = 53;
 
     private static final String LISTENED = "socket transparent 0 accept";
 
-    /** Takes them away, also if there are none. */
+    /** Deletes the tables, whether or not they exist. */
     static final String NO_TABLES = """
             table inet %1$s
             delete table inet %1$s
@@ -59,17 +56,20 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
             delete table ip %1$s
             """.formatted(TABLE);
 
-    /** Has the kernel take what comes although somebody listens. */
+    /** Makes the kernel forward new connections even though a process is listening. */
     static final String PAST_LISTENERS = "flush chain inet " + TABLE + " listened\n";
-    /** Ends that. */
+    /** Reverts {@link #BYPASS_LISTENERS}. */
     static final String BEHIND_LISTENERS = "add rule inet " + TABLE + " listened " + LISTENED + "\n";
 
     /**
-     * Without an agent nobody has a socket for these ports. `arrived` comes after the node's own firewall, so that it decides who gets that far, and
-     * `second` sends that through the {@link HairpinLink} to `again`. What programs of the node send themselves is tracked by then, and waits.
-     * <p>
-     * `apart`: datagrams that the agent answered are no obstacle for those that follow from the same client. `through`: Docker drops what it does not
-     * know, also of connections that are open while there is an agent again.
+     * The static chains, which take effect when no socket listens on a port. {@code arrived} runs after the host's own
+     * firewall, which therefore still filters the traffic, and {@code second} sends the accepted packets through the
+     * {@link HairpinLink} to {@code again}. Connections from the node's own processes are already tracked by then, and
+     * are held instead.
+     *
+     * <p>{@code apart} uses a separate conntrack zone, so that a UDP flow that the agent served does not block later
+     * datagrams from the same client. {@code through} marks forwarded packets because Docker drops unknown traffic,
+     * including that of connections still open after an agent is back.
      */
     private static final String RULES = """
              chain listened { %3$s; }
@@ -91,7 +91,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
               ct mark & %1$s == %1$s meta mark & %1$s == %1$s masquerade; }
             """.formatted(MARK, MarkRule.MARK, LISTENED, HairpinLink.DEVICE, ALL_BUT_MARK);
 
-    /** Tables for IPv4 and IPv6 together can't do this. */
+    /** A separate table, because the {@code inet} family does not support {@code dup}. */
     private static final String SECOND = """
             table ip %1$s {
              chain second { type filter hook input priority 301;
@@ -99,7 +99,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
             }
             """.formatted(TABLE, MARK, HairpinLink.SEND);
 
-    /** Only a socket that has somebody else's address is transparent. */
+    /** Only a socket that is bound to a foreign address is transparent. */
     private static final String ANSWERS = """
              chain answers { type filter hook prerouting priority mangle;
               meta l4proto tcp socket transparent 1 meta mark set meta mark | %s; }
@@ -132,7 +132,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
             return ORDER.compare(this, other);
         }
 
-        /** As the rules name it. */
+        /** Returns the port in nftables syntax. */
         @Override
         public String toString() {
             return name() + " . " + number;
@@ -140,22 +140,18 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
     }
 
     /**
-     * To tasks that are called without the agent.
+     * The DNAT targets of a port, which are reached without the agent.
      *
-     * @param addresses
-     *            theirs, or those of nodes that bring there what comes to the published port
-     * @param callersSeen
-     *            whether programs see who calls
+     * @param addresses the addresses of tasks, or of nodes that forward the published port to their tasks
+     * @param preservesClientAddress true if tasks see the client's address
      */
     record Way(List<String> addresses, int port, boolean callersSeen) {}
 
     /**
-     * What follows from the routes.
+     * Derives the rules from the routes.
      *
-     * @param mesh
-     *            whether this node reaches the others in it
-     * @param answers
-     *            whether they can be brought to the agent
+     * @param mesh true if this node reaches the other nodes through the mesh
+     * @param returnPath true if this host can route replies back to the agent
      */
     static PortFirewall of(RouteTable routes, String nodeId, boolean mesh, boolean answers, PortLocator places)
             throws InterruptedException {
@@ -181,14 +177,20 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
         return port.getClientAddressKept() && port.getProtocol() != Protocol.UDP;
     }
 
-    /** Where all nodes are away, as when agents start again side by side, their kernels still take what comes. */
+    /**
+     * Falls back to the tasks on nodes whose agents are down, as when all agents restart concurrently, because their
+     * kernels still forward.
+     */
     private static Optional<Way> way(RouteTable routes, Route route, IngressPort port, String nodeId, boolean mesh,
             PortLocator places) throws InterruptedException {
         Optional<Way> way = way(routes, route.getTargetsList(), port, nodeId, mesh, places);
         return way.isPresent() ? way : way(routes, route.getAwayList(), port, nodeId, mesh, places);
     }
 
-    /** Other nodes know best which of their tasks serve by then; those of this one stay as they are without its agent. */
+    /**
+     * Prefers this node's tasks, which do not change while its agent is down. Otherwise targets other nodes rather than
+     * their tasks, because each node has the current list of its serving tasks.
+     */
     private static Optional<Way> way(RouteTable routes, List<RouteTarget> tasks, IngressPort port, String nodeId,
             boolean mesh, PortLocator places) throws InterruptedException {
         List<InetAddress> own = new ArrayList<>();
@@ -197,7 +199,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
                 places.of(task.getTaskId(), port).map(InetSocketAddress::getAddress).ifPresent(own::add);
             }
         }
-        // Packets to a loopback address don't leave the machine.
+        // Packets to a loopback address cannot be forwarded.
         own.removeIf(InetAddress::isLoopbackAddress);
         if (!addresses(own).isEmpty()) {
             return Optional.of(new Way(addresses(own), port.getTargetPort(), isCallerSeen(port)));
@@ -212,7 +214,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
         return all.stream().filter(Inet4Address.class::isInstance).map(InetAddress::getHostAddress).toList();
     }
 
-    /** Those that have one of these tasks, in the mesh. */
+    /** Returns the mesh addresses of the other nodes that run one of the tasks. */
     private static List<String> nodes(RouteTable routes, List<RouteTarget> tasks, String nodeId) {
         Optional<AddressRange> mesh = AddressRange.parse(routes.mesh().getSubnet());
         return mesh.isEmpty()
@@ -229,7 +231,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
         return equals(NONE);
     }
 
-    /** Of a machine that can't bring anything to tasks: clients wait. */
+    /** Returns the rules for a host that cannot forward to tasks, where clients are held instead. */
     PortFirewall withoutWays() {
         return new PortFirewall(open, new TreeMap<>(), answers);
     }

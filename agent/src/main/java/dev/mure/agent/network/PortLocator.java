@@ -6,12 +6,15 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
 
-/** Knows where published ports and the tasks behind them are. */
+/** Resolves the local addresses of published ports and of the tasks behind them. */
 public interface PortLocator {
 
-    /** Where this machine reaches a task at such a port; empty if it is not here. May block. */
+    /**
+     * Returns the address at which this host reaches a task for a published port; empty if the task is not on this
+     * node. May block.
+     */
     Optional<InetSocketAddress> of(String taskId, IngressPort port) throws InterruptedException;
 
-    /** Addresses of this machine that a text means, which is an address or an interface's name. Empty: all of them. */
+    /** Returns the host's addresses that match an IP address or an interface name; an empty string matches all. */
     List<InetAddress> ownAddresses(String text);
 }

@@ -14,23 +14,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the kernel does for published ports. It brings connections to tasks while this node's agent is away, or has clients wait where it knows no
- * way. And where programs are to see who calls, it brings to the agent what tasks answer.
+ * Maintains the kernel's rules for published ports. While this node's agent is down, they forward connections to tasks,
+ * or hold clients if there is no route. For ports that preserve the client address, they route the tasks' replies back
+ * to the agent.
  */
 public final class PortRules implements TransparentReturnPath, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PortRules.class);
 
     private static final Duration PERIOD = Duration.ofSeconds(20);
-    /** systemd-networkd removes routes and rules of others when it starts. */
+    /** Short, because systemd-networkd removes foreign routes and rules when it starts. */
     private static final Duration ANSWERS_PERIOD = Duration.ofSeconds(5);
-    /** Longer than clients need to finish it. */
+    /** Longer than clients need to complete a TCP handshake. */
     private static final Duration HANDSHAKE = Duration.ofMillis(300);
 
-    /** Nobody is to listen there. */
+    /** The hairpin interface, on which the agent must not listen. */
     public static final String LOOP_INTERFACE = HairpinLink.DEVICE;
 
-    /** Number of the table of routes that says so, and of the rule that leads to it. */
+    /**
+     * Number of the routing table that delivers marked packets locally, and priority of the rule that selects the
+     * table.
+     */
     private static final String LOCAL_ROUTES = "7373";
 
     private static final List<String> MARKED = List.of("fwmark", PortFirewall.OWN_MARK + "/" + PortFirewall.OWN_MARK,
@@ -49,24 +53,22 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     private volatile Optional<PortFirewall> made = Optional.empty();
     private long madeAt;
     private final AtomicInteger mended = new AtomicInteger();
-    /** Some kernels lack a part that it takes. */
+    /** False if the kernel lacks a feature that forwarding requires. */
     private boolean canLead = true;
 
-    /** Through which nodes reach each other. */
+    /** Reports the connectivity of the mesh between nodes. */
     @FunctionalInterface
     public interface Mesh {
 
-        /** Whether this node does. */
+        /** True if this node is connected to the mesh. */
         boolean isThere() throws IOException, InterruptedException;
     }
 
     /**
-     * None yet.
+     * Installs no rules until the first routes arrive.
      *
-     * @param mesh
-     *            asked when there are routes
-     * @param places
-     *            asked when there are routes
+     * @param mesh queried only once there are routes
+     * @param locator queried only once there are routes
      */
     public PortRules(CommandRunner commands, String nodeId, Mesh mesh, Supplier<PortLocator> places) {
         this.commands = commands;
@@ -79,13 +81,13 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         this.rounds = ReconcileLoop.start("port-rules", ANSWERS_PERIOD, this::make);
     }
 
-    /** Goes by these routes from now on. Does not block. */
+    /** Sets the routes from which the rules are derived. Does not block. */
     public void follow(RouteTable now) {
         routes = Optional.of(now);
         rounds.soon();
     }
 
-    /** There may be ways to other nodes now. */
+    /** Schedules a reconciliation, because other nodes may have become reachable. */
     public void lookAgain() {
         rounds.soon();
     }
@@ -95,7 +97,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         return made.filter(PortFirewall::answers).isPresent();
     }
 
-    /** Whether they can be brought on this machine. */
+    /** True if this host can route replies back to the agent. */
     public boolean canBringAnswers() {
         return possible && commands.has("ip");
     }
@@ -146,7 +148,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
             dockerRule.have();
             run(now.text());
         } catch (IOException e) {
-            run(now.withoutWays().text()); // If that fails too, it is not about the ways.
+            run(now.withoutWays().text()); // If this fails too, forwarding was not the cause.
             canLead = false;
             log.warn("Clients of published ports will wait while no agent runs here: {}", e.getMessage());
             log.debug("The kernel can't bring them to tasks", e);
@@ -157,12 +159,15 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         String _ = commands.run(rules, List.of("nft", "-f", "-"));
     }
 
-    /** Clients are held for a while only, and who reloads the firewall wipes all. */
+    /**
+     * True if the rules are due to be reinstalled: the entries that hold clients expire, and a firewall reload flushes
+     * all tables.
+     */
     private boolean isOld() {
         return System.nanoTime() - madeAt >= PERIOD.toNanos();
     }
 
-    /** It may be that of an agent that ran before this one. */
+    /** True if the table exists, even if an earlier agent created it. */
     private boolean isThere() throws IOException, InterruptedException {
         return commands.run("nft", "list", "tables", "inet").lines()
                 .anyMatch(("table inet " + PortFirewall.TABLE)::equals);
@@ -186,7 +191,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         }
     }
 
-    /** Answers whether it was not there. */
+    /** Adds the local route; returns true if it was missing. */
     private boolean addAnswerRoute() throws IOException, InterruptedException {
         try {
             String _ = commands.run("ip", "route", "add", "local", "default", "dev", "lo", "table", LOCAL_ROUTES);
@@ -209,13 +214,16 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         return commands.run("", command);
     }
 
-    /** Ends to listen on published ports. */
+    /** Closes the listeners of published ports. */
     @FunctionalInterface
     public interface Closing {
         void run() throws InterruptedException;
     }
 
-    /** Has the ports closed without a loss: connections that nobody has accepted by then would be reset. New ones go past the agent before. */
+    /**
+     * Closes the listeners without losing connections. New connections are first diverted past the agent, because
+     * closing a listener resets those that have not been accepted yet.
+     */
     public void closePorts(Closing listeners) throws InterruptedException {
         rounds.close();
         boolean past = change(PortFirewall.PAST_LISTENERS);
@@ -225,7 +233,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
             }
             listeners.run();
         } finally {
-            // Other programs may listen on these ports.
+            // Other processes may listen on these ports later.
             if (past) {
                 boolean _ = change(PortFirewall.BEHIND_LISTENERS);
             }
@@ -245,7 +253,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         }
     }
 
-    /** The node has left. */
+    /** Removes all rules from the host, after the node has left the swarm. */
     public void leave() throws InterruptedException {
         rounds.close();
         try {
@@ -265,7 +273,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         }
     }
 
-    /** Leaves them as they are. */
+    /** Leaves the rules in place. */
     @Override
     public void close() {
         rounds.close();

@@ -9,14 +9,14 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Does one thing again and again on a thread of its own: when it is asked to, now and then by itself, and sooner after a failure. */
+/** Runs a reconciler on a dedicated thread: on request, periodically, and after a short delay following a failure. */
 final class ReconcileLoop implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ReconcileLoop.class);
 
     private static final Duration RETRY = Duration.ofMillis(500);
 
-    /** What is done. */
+    /** One reconciliation pass. */
     @FunctionalInterface
     interface Round {
         void run() throws IOException, InterruptedException;
@@ -41,7 +41,7 @@ final class ReconcileLoop implements AutoCloseable {
         return rounds;
     }
 
-    /** Asks for a round; done when one has succeeded that began after this. */
+    /** Triggers a pass. The future completes when a pass that started after this call has succeeded. */
     synchronized CompletableFuture<Void> next() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         waiting.add(done);
@@ -49,13 +49,13 @@ final class ReconcileLoop implements AutoCloseable {
         return done;
     }
 
-    /** Asks for a round that nobody waits for. */
+    /** Triggers a pass without waiting for it. */
     synchronized void soon() {
         asked = true;
         notifyAll();
     }
 
-    /** Why the last one failed, in one line; empty if it did not. */
+    /** Returns the one-line error of the last pass; empty if that pass succeeded. */
     String trouble() {
         return trouble;
     }
@@ -118,7 +118,7 @@ final class ReconcileLoop implements AutoCloseable {
         }
     }
 
-    /** Waits for a round that is under way, unless the caller is interrupted. */
+    /** Interrupts a pass in progress and waits for it to stop, unless the caller is interrupted. */
     @Override
     public void close() {
         thread.interrupt();

@@ -2,10 +2,13 @@ package dev.mure.agent.network;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Whether the kernel brings to the agent what tasks answer to clients from whose addresses it called them. */
+/**
+ * The kernel configuration that routes a task's replies back to the agent when the agent has connected with the
+ * client's source address.
+ */
 public interface TransparentReturnPath {
 
-    /** Of a machine that does not. */
+    /** For a host without a return path. */
     TransparentReturnPath NONE = new TransparentReturnPath() {
 
         @Override
@@ -26,9 +29,12 @@ public interface TransparentReturnPath {
 
     boolean comeBack();
 
-    /** How often something of it was missing, because another program had removed it. */
+    /**
+     * Returns how often the configuration was restored because a part was missing, as when another process has removed
+     * it.
+     */
     int mended();
 
-    /** Looks whether something is, and puts it back. */
+    /** Checks the configuration and restores missing parts. */
     CompletableFuture<Void> look();
 }

@@ -16,14 +16,14 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Where the virtual IPs of services lead.
+ * The targets of services' virtual IPs.
  *
- * @param byAddress
- *            addresses of the serving tasks by virtual IP; none: packets are dropped, so that clients send them again
+ * @param byAddress addresses of the serving tasks by virtual IP; with an empty list packets are dropped, so that
+ *     clients retransmit
  */
 record VirtualIps(Map<String, List<String>> byAddress) {
 
-    /** Leaves out services that have no tasks and expect none, and addresses that are not of their network. */
+    /** Omits services that have no tasks and expect none, and addresses outside their network's subnet. */
     static VirtualIps of(NetworkTable table) {
         Map<String, SubnetLayout> networks = new HashMap<>();
         for (MeshNetwork network : table.mesh().getNetworksList()) {

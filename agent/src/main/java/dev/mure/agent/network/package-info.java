@@ -1,8 +1,10 @@
 /**
- * Joins containers of several nodes in encrypted networks. {@link dev.mure.agent.network.NodeNetworks} is what the agent uses.
+ * Connects containers on different nodes through encrypted overlay networks.
+ * {@link dev.mure.agent.network.NodeNetworks} is the entry point for the agent.
  *
- * <p>{@link dev.mure.agent.network.DataPath} says what kernel and engine should have, and knows neither. The others look at what is there
- * and change what differs, again and again, because others change it too. The kernel does the work: all goes on while the agent is away.
+ * <p>{@link dev.mure.agent.network.DataPath} computes the desired state of kernel and engine without accessing either.
+ * The other classes reconcile the actual state with it, repeatedly, because other software changes that state too. The
+ * kernel forwards the traffic, so networks keep working while the agent is down.
  */
 @NullMarked
 package dev.mure.agent.network;

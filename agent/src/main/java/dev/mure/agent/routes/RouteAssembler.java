@@ -15,7 +15,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Puts together what managers say about routes, which may take several messages, and tells all who go by them. Used by one thread. */
+/**
+ * Assembles the route table from the managers' updates, which may span several messages, and passes it to the
+ * listeners. Not thread-safe.
+ */
 public final class RouteAssembler {
 
     private final List<RouteListener> followers;
@@ -28,9 +31,10 @@ public final class RouteAssembler {
     }
 
     /**
-     * Takes the next message. Does not block.
+     * Applies the next message. Does not block.
      *
-     * @return done when nothing goes by older routes any more; empty if more messages belong to these
+     * @return a future that completes when no listener uses older routes any more; empty if the update continues in
+     *     further messages
      */
     public Optional<CompletableFuture<Void>> take(Routes routes) {
         if (routes.getComplete()) {

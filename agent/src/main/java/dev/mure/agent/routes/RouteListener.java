@@ -2,9 +2,11 @@ package dev.mure.agent.routes;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Passes something on to tasks as managers say. */
+/** A component that directs traffic to tasks according to the managers' routes. */
 public interface RouteListener {
 
-    /** Goes by these routes from now on; the answer is done when nothing new goes by older ones any more. Does not block. */
+    /**
+     * Switches to these routes. The future completes when no new traffic uses older routes any more. Does not block.
+     */
     CompletableFuture<Void> follow(RouteTable routes);
 }

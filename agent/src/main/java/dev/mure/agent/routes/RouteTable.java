@@ -6,14 +6,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The ways to tasks at one moment.
+ * An immutable snapshot of the routes to tasks.
  *
- * @param services
- *            by service id
- * @param removedNodes
- *            ids of nodes whose agents are not let in
- * @param mesh
- *            the networks that tasks are in
+ * @param services routes by service id
+ * @param removedNodes ids of the nodes whose agents are not admitted
+ * @param mesh the overlay networks and their nodes
  */
 public record RouteTable(Map<String, Route> services, Set<String> removedNodes, Mesh mesh) {
 

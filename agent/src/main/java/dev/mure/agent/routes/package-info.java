@@ -1,6 +1,6 @@
 /**
- * What managers say about the ways to tasks, put together. Who passes something on by them ({@code traffic}, {@code network}, {@code names})
- * implements {@link dev.mure.agent.routes.RouteListener}.
+ * Assembles the routes to tasks that the managers send. The components that use them ({@code traffic}, {@code network},
+ * {@code dns}) receive them through {@link dev.mure.agent.routes.RouteListener}.
  */
 @NullMarked
 package dev.mure.agent.routes;

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The processes of a command that somebody runs in a task. Engines leave them running when nobody uses the command any more, and have no
- * call that ends them; but all inherit a variable, by which the machine knows them.
+ * The processes of a command that a user runs in a task. Engines leave them running after the client disconnects and
+ * have no API to kill them, so they are identified on the host by an environment variable that they all inherit.
  */
 public final class CommandProcesses {
 
@@ -27,22 +27,22 @@ public final class CommandProcesses {
         this.id = id;
     }
 
-    /** Those of one command of a node. */
+    /** Selects the processes of one command on a node. */
     public static CommandProcesses of(String nodeId, String commandId) {
         return new CommandProcesses(nodeId + '.' + commandId);
     }
 
-    /** Those of all commands of a node. */
+    /** Selects the processes of all commands on a node. */
     public static CommandProcesses ofNode(String nodeId) {
         return new CommandProcesses(nodeId + '.');
     }
 
-    /** `KEY=value`, for the command's environment. */
+    /** Returns the {@code KEY=value} entry for the command's environment. */
     public String variable() {
         return VARIABLE + '=' + id;
     }
 
-    /** Ends what there is of them, also what does not listen. */
+    /** Terminates the processes, and kills those that are still running after a grace period. */
     public void end() throws InterruptedException {
         List<ProcessHandle> found = running();
         found.forEach(ProcessHandle::destroy);
@@ -54,7 +54,7 @@ public final class CommandProcesses {
         found.forEach(ProcessHandle::destroyForcibly);
     }
 
-    /** How many there are. */
+    /** Returns the number of running processes. */
     int count() {
         return running().size();
     }

@@ -1,22 +1,21 @@
 package dev.mure.agent.runtime;
 
-/** What the health checks say of a task's container. */
+/** The health check status of a task's container. */
 public sealed interface ContainerHealth {
 
-    /** It has no check. */
+    /** The container has no health check. */
     record None() implements ContainerHealth {}
 
-    /** No check has succeeded yet, and not enough have failed. */
+    /** No check has succeeded yet, and the failure threshold has not been reached. */
     record Starting() implements ContainerHealth {}
 
-    /** The last check succeeded, or not enough have failed since. */
+    /** A check has succeeded, and the failure threshold has not been reached since. */
     record Healthy() implements ContainerHealth {}
 
     /**
-     * As many checks in a row have failed as are allowed.
+     * The number of consecutive failures has reached the threshold.
      *
-     * @param output
-     *            what the last one said, as {@link OutputSanitizer#oneLine} makes it; empty if nothing
+     * @param output the output of the last check, sanitized by {@link OutputSanitizer#oneLine}; may be empty
      */
     record Unhealthy(String output) implements ContainerHealth {
 

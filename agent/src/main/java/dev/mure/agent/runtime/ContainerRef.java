@@ -1,11 +1,9 @@
 package dev.mure.agent.runtime;
 
 /**
- * Names one container.
+ * Identifies a container.
  *
- * @param taskId
- *            the task it was made for
- * @param id
- *            the runtime's own name for it
+ * @param taskId the task that the container was created for
+ * @param id the runtime's id for the container
  */
 public record ContainerRef(String taskId, String id) {}

@@ -9,22 +9,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The container that a task asks for.
+ * Describes the container to create for a task.
  *
- * @param slot
- *            number of the replica, from 1
- * @param imageDigest
- *            `sha256:…`: exactly this image of the spec's repository instead of what the tag says
- * @param files
- *            the secrets and configs of the spec, with their content
- * @param login
- *            for the image's registry; empty: the node's own
- * @param endpointPorts
- *            those of its own at which other nodes pass on connections to it
- * @param attachments
- *            to the networks of the spec
- * @param name
- *            of the container, for people
+ * @param slot the replica number, starting at 1
+ * @param imageDigest {@code sha256:…}; pins the image in the spec's repository, overriding the tag
+ * @param files the spec's secrets and configs, with their content
+ * @param login credentials for the image's registry; empty to use the node's own
+ * @param endpointPorts the container ports to which published ports are proxied
+ * @param attachments the attachments to the spec's networks
+ * @param name the container's human-readable name
  */
 public record ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
         TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
@@ -35,7 +28,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
         endpointPorts = List.copyOf(endpointPorts);
     }
 
-    /** One that is named by its slot. */
+    /** Creates a request for a container that is named after its slot. */
     public ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
             TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
             List<IngressPort> endpointPorts, NetworkAttachments attachments) {
@@ -43,7 +36,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
                 attachments, nameOf(serviceName, slot, taskId));
     }
 
-    /** One without secrets, configs, published ports and networks that needs no login but the node's own. */
+    /** Creates a request without secrets, configs, published ports, networks or registry credentials of its own. */
     public ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
             TaskSpec task, Optional<String> imageDigest) {
         this(taskId, serviceId, serviceName, revision, slot, task, imageDigest, List.of(), Optional.empty(),
@@ -55,14 +48,14 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
         return serviceName + "." + slot + "." + taskId;
     }
 
-    /** The same with another container. */
+    /** Returns a copy with another container spec. */
     public ContainerRequest with(ContainerSpec container) {
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
                 task.toBuilder().setContainer(container).build(), imageDigest, files, login, endpointPorts,
                 attachments, name);
     }
 
-    /** What the container is made of. */
+    /** Returns the task's container spec. */
     public ContainerSpec spec() {
         return task.getContainer();
     }

@@ -11,165 +11,167 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Runs containers. All methods block, may be called from many threads, and end early with {@link InterruptedException} when the calling
- * thread is interrupted. All but those called {@code await} have a deadline of their own and then fail with {@link
- * ContainerRuntimeException.Kind#UNREACHABLE}.
+ * Runs containers. All methods block, are thread-safe, and throw {@link InterruptedException} when the calling thread
+ * is interrupted. All except the {@code await} methods have their own timeout, after which they fail with
+ * {@link ContainerRuntimeException.Kind#UNREACHABLE}.
  *
- * <p>A container outlives the agent: it ends by itself, by {@link #stop}, or with the machine. Every method may be repeated
- * after an unknown outcome: what is done already is left as it is.
+ * <p>A container outlives the agent: it runs until it exits, {@link #stop} is called, or the host shuts down. Every
+ * method is idempotent, and may be retried after an unknown outcome.
  */
 public interface ContainerRuntime extends AutoCloseable {
 
-    /** Asks the engine who it is. */
+    /** Queries the engine's version and capabilities. */
     RuntimeDescription describe() throws ContainerRuntimeException, InterruptedException;
 
-    /** Asks only whether it is there. */
+    /** Checks only that the engine is reachable. */
     default void ping() throws ContainerRuntimeException, InterruptedException {
         RuntimeDescription _ = describe();
     }
 
-    /** All containers of that cluster and node, ended ones included; never those of others. */
+    /** Returns all containers of that cluster and node, including exited ones, and no others. */
     List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException, InterruptedException;
 
-    /** The containers that other nodes of the cluster have on this machine, ended ones included. */
+    /** Returns the containers on this host that belong to other nodes of the cluster, including exited ones. */
     List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException, InterruptedException;
 
-    /** Stops a container of another node, with the grace that it was made with, and removes it. One that is gone counts as removed. */
+    /**
+     * Stops another node's container with the grace period that it was created with, and removes it. Succeeds if the
+     * container is already gone.
+     */
     void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException;
 
-    /** The names of the volumes on this machine; those that nobody gave one are left out. */
+    /** Returns the names of the volumes on this host, excluding anonymous volumes. */
     List<String> volumes() throws ContainerRuntimeException, InterruptedException;
 
-    /** The container of one task, if it has one. */
+    /** Returns the container of a task, if it has one. */
     Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException, InterruptedException;
 
-    /** Whether that process is the container's, as far as this machine can tell without asking the engine. */
+    /** True if the process belongs to the container, as far as the host can determine without calling the engine. */
     boolean isProcessOf(ContainerRef container, long pid);
 
     /**
-     * Makes the image present, by a pull if need be, and creates the container. When the task already has one, that is the
-     * answer, whatever its state. After an interruption the container may exist: {@link #find} tells.
+     * Pulls the image if necessary, and creates the container. If the task already has a container, returns that one in
+     * whatever state it is. After an interruption the container may exist; use {@link #find} to check.
      *
-     * @param registryTrouble
-     *            told in one line why the image's registry gives nothing at the moment, and an empty one when it does; the same may be told
-     *            again, and it must not block
-     * @throws ContainerRuntimeException
-     *             REGISTRY when that lasts so long that another node should try
+     * @param onRegistryProblem called with a one-line reason while the image's registry is unavailable, and with an
+     *     empty string once it is available; may be called repeatedly with the same value, and must not block
+     * @throws ContainerRuntimeException REGISTRY if the registry is unavailable for so long that another node should
+     *     try
      */
     ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
             throws ContainerRuntimeException, InterruptedException;
 
-    /** The same where nobody wants to know what it waits for. */
+    /** Prepares a container without reporting registry problems. */
     default ExistingContainer prepare(NodeScope scope, ContainerRequest request)
             throws ContainerRuntimeException, InterruptedException {
         return prepare(scope, request, _ -> {});
     }
 
     /**
-     * Which image exactly the tag of a name means now: {@code sha256:…}, as its registry says. Empty if this machine has an image of that
-     * name that came from no registry, or knows of none.
+     * Resolves an image's tag to its current digest ({@code sha256:…}) at the registry. Empty if this host has an image
+     * of that name that came from no registry, or if no digest is known.
      *
-     * @param login
-     *            for the registry; empty: the node's own
-     * @param limit
-     *            for the registry's answer
-     * @throws ContainerRuntimeException
-     *             IMAGE when every node would hear the same
+     * @param login credentials for the registry; empty to use the node's own
+     * @param timeout for the registry's response
+     * @throws ContainerRuntimeException IMAGE if every node would get the same error
      */
     Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
             throws ContainerRuntimeException, InterruptedException;
 
     /**
-     * The platforms and volumes of an image, without pulling it: from its registry if it is named with a digest, else from this machine.
-     * Empty if the machine does not have it, or if the runtime's images declare nothing of the kind.
+     * Returns the platforms and volumes of an image without pulling it: from its registry if the name has a digest,
+     * otherwise from this host. Empty if the host does not have the image, or if the runtime's images have no such
+     * metadata.
      */
     default Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration limit)
             throws ContainerRuntimeException, InterruptedException {
         return Optional.empty();
     }
 
-    /** The same for the image that a container was created from. */
+    /** Returns the platforms and volumes of the image that a container was created from. */
     default Optional<ImageDetails> describeImageOf(ContainerRef container, Duration limit)
             throws ContainerRuntimeException, InterruptedException {
         return Optional.empty();
     }
 
     /**
-     * Starts a container that was seen {@code Created}. One that runs already is left as it is. Answers with what it is then:
-     * running, ended, or even gone.
+     * Starts a container that was observed as {@code Created}; a no-op if it is already running. Returns the
+     * container's state afterwards: running, exited, or even removed.
      *
-     * @param files
-     *            those of its request: they are in memory, which the machine may have lost since
-     * @param attachments
-     *            those of its request
-     * @throws ContainerRuntimeException
-     *             NO_SUCH_CONTAINER only when it was gone before, so that it never ran
+     * @param files the files of the container's request; passed again because they are held in memory, which a reboot
+     *     clears
+     * @param attachments the attachments of the container's request
+     * @throws ContainerRuntimeException NO_SUCH_CONTAINER only if the container was removed before the start, and
+     *     therefore never ran
      */
     ExistingContainer start(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments)
             throws ContainerRuntimeException, InterruptedException;
 
-    /** Starts one without secrets, configs and networks. */
+    /** Starts a container without secrets, configs or networks. */
     default ExistingContainer start(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         return start(container, List.of(), NetworkAttachments.NONE);
     }
 
-    /** Waits, as long as it takes, until the container does not run. Never answers {@code Running} or {@code Created}. */
+    /** Waits indefinitely until the container is not running. Never returns {@code Running} or {@code Created}. */
     ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
     /**
-     * Waits, as long as it takes, until the health of a running container is another one than {@code seen}. Empty when the
-     * container does not run. One thread per container: a runtime may do the checks only while somebody waits here.
+     * Waits indefinitely until the health of a running container differs from {@code lastSeen}. Empty if the container
+     * is not running. Use one thread per container: a runtime may run the checks only while a caller waits here.
      */
     Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen) throws ContainerRuntimeException, InterruptedException;
 
     /**
-     * Waits, as long as it takes, until a container that had ended runs again, which somebody else must have done. False when it never
-     * will.
+     * Waits indefinitely until an exited container is running again, which means that it was restarted externally.
+     * Returns false if it can never run again.
      */
     boolean awaitRestart(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
-    /** What clients have open with the program of a running container, if this machine can tell. */
+    /** Returns the client connections of a running container, if this host can observe them. */
     default Optional<OpenConnections> openConnections(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
         return Optional.empty();
     }
 
     /**
-     * Asks the container to end with its stop signal, and kills it when it still runs after {@code grace}. When this
-     * returns, it does not run. A container that is gone counts as stopped.
+     * Sends the container its stop signal, and kills it if it is still running after {@code grace}. When this method
+     * returns, the container is not running. Succeeds if the container is gone.
      */
     void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException;
 
-    /** Removes the container and its output; kills it when it runs. A container that is gone counts as removed. */
+    /**
+     * Removes the container and its logs, and kills it first if it is running. Succeeds if the container is already
+     * gone.
+     */
     void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
 
-    /** Deletes a volume with its data, which no container may have any more. One that is not there counts as deleted. */
+    /** Deletes a volume and its data. No container may still use the volume. Succeeds if the volume does not exist. */
     void deleteVolume(String name) throws ContainerRuntimeException, InterruptedException;
 
-    /** The last lines that the container wrote, oldest first; at most {@code lines}. */
+    /** Returns the last {@code lines} lines of the container's output at most, oldest first. */
     List<String> logs(ContainerRef container, int lines) throws ContainerRuntimeException, InterruptedException;
 
-    /** What those of the containers use that run, as far as that is found out within the limit. */
+    /** Returns the resource usage of those containers that are running and can be read within the timeout. */
     UsageSample measure(List<ContainerRef> containers, Duration limit) throws InterruptedException;
 
-    /** What people may do with its containers. */
+    /** Returns access to the containers' logs and to command execution. */
     TaskAccess access();
 
     /**
-     * Where this machine reaches a port that the running container listens on; it may be another one outside. Empty if there is no way.
+     * Returns the address at which this host reaches a port of the running container; the port number may differ. Empty
+     * if the port is unreachable.
      *
-     * @param port
-     *            one of its request's {@code endpointPorts}
+     * @param port one of the {@code endpointPorts} of the container's request
      */
     Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
             throws ContainerRuntimeException, InterruptedException;
 
-    /** The images that it got for tasks. */
+    /** Returns the images that were pulled for tasks. */
     default ImageStore images() {
         return ImageStore.NONE;
     }
 
-    /** Lets go of connections and threads. Containers go on. */
+    /** Releases connections and threads. Containers keep running. */
     @Override
     void close();
 }

@@ -1,25 +1,28 @@
 package dev.mure.agent.runtime;
 
-/** A runtime could not do what it was asked. */
+/** Thrown if a container runtime operation fails. */
 public final class ContainerRuntimeException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    /** Who is to blame, and with that, whether it is worth another try. */
+    /** The cause of the failure, which determines whether a retry can help. */
     public enum Kind {
-        /** The image does not exist, may not be read, or is broken. */
+        /** The image does not exist, is not accessible, or is corrupt. */
         IMAGE,
-        /** The container was refused for what it asks: a missing command, an invalid option. */
+        /** The container's configuration was rejected, as for a missing command or an invalid option. */
         APPLICATION,
-        /** Disk or engine could not do it. */
+        /** The disk or the engine failed. */
         INFRASTRUCTURE,
-        /** The image's registry is busy or out of reach. Waiting helps; so may another node. */
+        /** The image's registry is overloaded or unreachable. A later retry or another node may succeed. */
         REGISTRY,
-        /** The engine did not answer. What became of the request is unknown; it may be repeated. */
+        /** The engine did not respond. The outcome is unknown, and the request may be retried. */
         UNREACHABLE,
-        /** The container that is meant does not exist. */
+        /** The container does not exist. */
         NO_SUCH_CONTAINER,
-        /** A network that the container is to be in does not exist any more. It may be repeated when that is there again. */
+        /**
+         * One of the container's networks no longer exists. The request may be retried once the network has been
+         * recreated.
+         */
         NO_SUCH_NETWORK
     }
 
@@ -38,7 +41,7 @@ public final class ContainerRuntimeException extends Exception {
         this.reason = reason;
     }
 
-    /** The message: one line for the user. */
+    /** Returns the one-line message for the user. */
     public String reason() {
         return reason;
     }

@@ -1,40 +1,37 @@
 package dev.mure.agent.runtime;
 
-/** What is known of a task's container. */
+/** The observed state of a task's container. */
 public sealed interface ContainerState {
 
-    /** Not looked at since the last attempt to change it. */
+    /** Not inspected since the last attempt to change the container. */
     record Unknown() implements ContainerState {}
 
-    /** There is none. */
+    /** No container exists. */
     record Absent() implements ContainerState {}
 
-    /** Made and never started. */
+    /** Created and never started. */
     record Created() implements ContainerState {}
 
     /**
-     * Runs.
+     * The container is running.
      *
-     * @param pid
-     *            of its first process; 0 when it is not known
+     * @param pid the PID of its main process; 0 if unknown
      */
     record Running(long pid) implements ContainerState {}
 
     /**
-     * Ended.
+     * The container has exited.
      *
-     * @param code
-     *            its exit code; 128 + the signal's number when a signal ended it
-     * @param cause
-     *            what the runtime says about the end, empty if nothing
+     * @param code the exit code; 128 + the signal number if a signal terminated it
+     * @param cause the runtime's explanation of the exit; may be empty
      */
     record Exited(int code, String cause) implements ContainerState {}
 
     /**
-     * Does not run any more, and did not end by itself, or nobody will ever know how.
+     * The container is no longer running, and either was terminated externally or has an exit status that cannot be
+     * determined.
      *
-     * @param reason
-     *            what is known of it, in words for the user
+     * @param reason a human-readable explanation
      */
     record Lost(String reason) implements ContainerState {}
 }

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a node's administrator says that it has, in the words of Docker: {@code ssd=3}, or {@code gpu=UUID1} for each that has a name. */
+/**
+ * Parses the generic resources that an administrator declares for a node, in Docker's syntax: {@code ssd=3}, or
+ * {@code gpu=UUID1} for each named resource.
+ */
 public final class DeclaredResources {
 
     public static final String EXPECTED = "KIND=COUNT, or KIND=NAME for one that has a name";
@@ -17,7 +20,9 @@ public final class DeclaredResources {
 
     private DeclaredResources() {}
 
-    /** @throws IllegalArgumentException with the text that can't be read */
+    /**
+     * @throws IllegalArgumentException with the malformed declaration as its message
+     */
     public static List<GenericResource> parse(List<String> texts) {
         return texts.stream().map(DeclaredResources::parse).toList();
     }
@@ -30,7 +35,9 @@ public final class DeclaredResources {
         return of(matcher.group(1), matcher.group(2));
     }
 
-    /** @param value a number, or a name */
+    /**
+     * @param value a count or a name
+     */
     public static GenericResource of(String kind, String value) {
         return COUNT.matcher(value).matches()
                 ? GenericResource.newBuilder()

@@ -5,16 +5,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A container as the runtime found it.
+ * A container as observed by the runtime.
  *
- * @param health
- *            kept when the container has ended: that it was unhealthy is why it was stopped
- * @param imageDigest
- *            `sha256:…` as the registry names its image, if the runtime knows
- * @param ports
- *            what is reachable from outside; empty unless it runs
- * @param imageVolumes
- *            the paths of its image's VOLUME instructions, as far as the runtime has looked
+ * @param health retained after the container has exited, because being unhealthy may be why it was stopped
+ * @param imageDigest the registry digest ({@code sha256:…}) of the image, if the runtime has it
+ * @param ports the published ports; empty unless the container is running
+ * @param imageVolumes the paths of the image's VOLUME instructions, if the runtime has inspected them
  */
 public record ExistingContainer(ContainerRef container, ContainerState state, ContainerHealth health, Optional<String> imageDigest,
         List<PortConfig> ports, List<String> imageVolumes) {
@@ -24,18 +20,18 @@ public record ExistingContainer(ContainerRef container, ContainerState state, Co
         imageVolumes = List.copyOf(imageVolumes);
     }
 
-    /** One whose image declares no volumes. */
+    /** Creates an instance whose image declares no volumes. */
     public ExistingContainer(ContainerRef container, ContainerState state, ContainerHealth health, Optional<String> imageDigest,
             List<PortConfig> ports) {
         this(container, state, health, imageDigest, ports, List.of());
     }
 
-    /** The same with news of its health. */
+    /** Returns a copy with another health status. */
     public ExistingContainer withHealth(ContainerHealth now) {
         return new ExistingContainer(container, state, now, imageDigest, ports, imageVolumes);
     }
 
-    /** One without a health check, a digest and ports. */
+    /** Creates an instance without a health check, digest or ports. */
     public ExistingContainer(ContainerRef container, ContainerState state) {
         this(container, state, new ContainerHealth.None(), Optional.empty(), List.of());
     }

@@ -5,7 +5,9 @@ import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
 import java.util.Locale;
 
-/** A command that could not be started: says why and ends, with the exit code that container engines give it. */
+/**
+ * A command that could not be started: outputs the reason, then exits with the code that container engines use for it.
+ */
 public final class FailedCommand implements RunningCommand {
 
     private static final int NOT_FOUND = 127;
@@ -16,10 +18,7 @@ public final class FailedCommand implements RunningCommand {
     private boolean said;
 
     /**
-     * One that has not been read yet.
-     *
-     * @param why
-     *            in the words of a container engine
+     * @param reason the error message, as a container engine would report it
      */
     public FailedCommand(String why, boolean terminal) {
         this.why = why;
@@ -37,7 +36,7 @@ public final class FailedCommand implements RunningCommand {
                 : TaskOutput.newBuilder().setErrorData(ByteString.copyFromUtf8(why + "\n")).build();
     }
 
-    /** Of a command that could not be started for that reason. */
+    /** Returns the exit code of a command that could not be started for the given reason. */
     public static int exitCode(String why) {
         String words = why.toLowerCase(Locale.ROOT);
         return words.contains("not found") || words.contains("no such ") ? NOT_FOUND : NOT_RUNNABLE;
@@ -45,11 +44,11 @@ public final class FailedCommand implements RunningCommand {
 
     @Override
     public void write(TaskInput input) {
-        // Nobody reads it.
+        // There is no process to read the input.
     }
 
     @Override
     public void close() {
-        // Nothing runs.
+        // There is nothing to release.
     }
 }

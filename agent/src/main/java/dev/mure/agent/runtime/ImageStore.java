@@ -2,10 +2,10 @@ package dev.mure.agent.runtime;
 
 import java.util.List;
 
-/** Images that a runtime got for tasks, and could get again. */
+/** The images that a runtime pulled for tasks and could pull again. */
 public interface ImageStore {
 
-    /** Of a runtime whose images are not its own. */
+    /** For a runtime that does not manage its images. */
     ImageStore NONE = new ImageStore() {
         @Override
         public List<String> pulled() {
@@ -18,13 +18,13 @@ public interface ImageStore {
         }
     };
 
-    /** {@code NAME[:TAG]@sha256:…} of each, the one that was got first at the beginning. */
+    /** Returns each image as {@code NAME[:TAG]@sha256:…}, oldest pull first. */
     List<String> pulled();
 
     /**
-     * Removes one of these, unless a container uses it.
+     * Removes a pulled image, unless a container uses it.
      *
-     * @return whether it is gone
+     * @return true if the image is gone
      */
     boolean remove(String image) throws ContainerRuntimeException, InterruptedException;
 }

@@ -13,14 +13,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Goes over the pieces of a log, puts those of a line together, and tells which lines are still to be read. A line has the place of its
- * last piece. Times only name places and say nothing of the order, since clocks are set back.
+ * Iterates over the chunks of a log, joins them into lines, and skips the lines that have already been read. A line has
+ * the position of its last chunk. Timestamps only identify positions and imply no order, because clocks can be set
+ * back.
  */
 public final class LogCursor {
 
-    /** Of a line that does not end: what is longer comes in parts. */
+    /** Maximum length of a line; a longer line is split. */
     public static final int MOST_BYTES = 256 << 10;
-    /** Whose pieces are counted: those of a long line may stand between lines of the other output. */
+    /**
+     * Number of recent timestamps whose chunks are counted. The chunks of a long line may be interleaved with lines of
+     * the other stream.
+     */
     private static final int TIMES = 1_000;
 
     private final Map<Instant, Integer> numbers = new LinkedHashMap<>(16, 0.75f, true) {
@@ -31,7 +35,7 @@ public final class LogCursor {
             return size() > TIMES;
         }
     };
-    /** Of each output what has no end yet, in the order of the last pieces. */
+    /** The unterminated line of each stream, in the order of their last chunks. */
     private final Map<Boolean, LogLine> open = new LinkedHashMap<>();
     private final Optional<LogPosition> after;
     private final Instant since;
@@ -46,18 +50,16 @@ public final class LogCursor {
     }
 
     /**
-     * Before the first line that is still to be read.
+     * Returns a cursor before the first unread line.
      *
-     * @param after
-     *            up to where the log was read already
-     * @param since
-     *            older lines are left out until one comes that is not
+     * @param after the position up to which the log has already been read
+     * @param since lines are skipped until the first one that is not older than this
      */
     public static LogCursor at(Optional<LogPosition> after, Instant since) {
         return new LogCursor(after, since);
     }
 
-    /** Goes over the next piece, and answers with the line that it ends if that was still to be read. */
+    /** Consumes the next chunk, and returns the line that it completes, if that line is unread. */
     public Optional<LogLine> next(LogLine piece) {
         Instant time = instant(piece.getAt());
         int number = numbers.merge(time, 1, Integer::sum);
@@ -71,7 +73,8 @@ public final class LogCursor {
             return read ? passed(line) : wanted(line);
         }
         if (read && there) {
-            // Such a place has only the rest of a log, which is read.
+            // A position can be at an unterminated chunk only if the remainder of the log was delivered, so the partial
+            // lines have been read.
             open.clear();
             return passed(line);
         }
@@ -79,7 +82,7 @@ public final class LogCursor {
         return Optional.empty();
     }
 
-    /** Looks whether the place is reached; answers whether that was so before this piece. */
+    /** Checks whether the start position is reached; returns true if it was reached before this chunk. */
     private boolean reach(Instant time, int number) {
         LogPosition place = after.orElseThrow();
         Instant at = instant(place.getAt());
@@ -106,7 +109,7 @@ public final class LogCursor {
         return text.size() >= MOST_BYTES || (!text.isEmpty() && text.byteAt(text.size() - 1) == '\n');
     }
 
-    /** Nothing more will come: what has no end is a line as well. */
+    /** Returns the unterminated lines, at the end of the log. */
     public List<LogLine> rest() {
         List<LogLine> rest = new ArrayList<>();
         if (there) {
@@ -116,17 +119,17 @@ public final class LogCursor {
         return rest;
     }
 
-    /** Whether the place was found from which on it reads. */
+    /** True if the start position has been reached. */
     public boolean isThere() {
         return there;
     }
 
-    /** The place of the last line that it went over; empty if there was none. */
+    /** Returns the position of the last line consumed; empty if there was none. */
     public Optional<LogPosition> position() {
         return position;
     }
 
-    /** Says where to go on: in a log without a line at what comes after that time. */
+    /** Returns the marker with the position from which to resume; for a log without lines, that is the given time. */
     public LogLines caughtUp(Instant now) {
         return LogLines.newBuilder()
                 .setCaughtUp(position.orElse(LogPosition.newBuilder().setAt(timestamp(now)).build()))

@@ -1,6 +1,9 @@
 package dev.mure.agent.runtime;
 
-/** How much of a task's output is kept on its node where nobody says otherwise: so many files, the newest and older ones. */
+/**
+ * The default log retention for a task on its node: the size of a file, and the number of files including the current
+ * one.
+ */
 public final class LogRetention {
 
     public static final long FILE_BYTES = 16L << 20;

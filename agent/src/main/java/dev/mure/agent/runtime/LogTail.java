@@ -7,10 +7,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
 
-/** Finds the place before the last lines of a log, while it goes over its pieces. */
+/** Finds the position before the last lines of a log while consuming its chunks. */
 public final class LogTail {
 
-    /** Smaller than a position, as there may be one for each line of a log. */
+    /** More compact than a {@code LogPosition}, because there may be one for each line of a log. */
     private record Place(Instant at, int number) {}
 
     private final LogCursor cursor = LogCursor.at(Optional.empty(), Instant.EPOCH);
@@ -21,7 +21,7 @@ public final class LogTail {
         this.lines = Integer.toUnsignedLong(lines);
     }
 
-    /** Goes over the next piece. */
+    /** Consumes the next chunk. */
     public void next(LogLine piece) {
         cursor.next(piece).ifPresent(this::add);
     }
@@ -33,7 +33,7 @@ public final class LogTail {
         }
     }
 
-    /** Behind which the last lines begin; empty if there were no others before them. */
+    /** Returns the position after which the last lines begin; empty if no other lines precede them. */
     public Optional<LogPosition> place() {
         cursor.rest().forEach(this::add);
         return places.size() > lines

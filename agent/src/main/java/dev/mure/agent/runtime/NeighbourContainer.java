@@ -4,12 +4,11 @@ import dev.mure.v1.SlotKey;
 import java.util.List;
 
 /**
- * A container on this machine that belongs to another node of the cluster: one that shares the machine, or that was on it before.
+ * A container on this host that belongs to another node of the cluster, which either shares the host or used it
+ * earlier.
  *
- * @param user
- *            the slot that it was made for
- * @param volumes
- *            the names of those that it has
+ * @param slot the slot that the container was created for
+ * @param volumes the names of the volumes that the container mounts
  */
 public record NeighbourContainer(String nodeId, ContainerRef container, SlotKey user, List<String> volumes) {
 

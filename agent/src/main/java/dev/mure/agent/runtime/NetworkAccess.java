@@ -2,10 +2,10 @@ package dev.mure.agent.runtime;
 
 import dev.mure.v1.Assignment;
 
-/** Has ready what a container needs of its node's networks. */
+/** Prepares the node's networks for a container. */
 public interface NetworkAccess {
 
-    /** Of a node that takes part in none. */
+    /** For a node that participates in no networks. */
     NetworkAccess NONE = task -> {
         if (task.getAddressesCount() == 0) {
             return NetworkAttachments.NONE;
@@ -13,12 +13,15 @@ public interface NetworkAccess {
         throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "this node takes part in no networks");
     };
 
-    /** To be called before the task's container is made and again before it starts. Blocks while that lasts. */
+    /**
+     * Blocks until the task's networks are ready. Must be called before the container is created, and again before it
+     * starts.
+     */
     NetworkAttachments attach(Assignment task) throws ContainerRuntimeException, InterruptedException;
 
-    /** The engine lacks one that it had: it is made anew soon. Does not block. */
+    /** Reports that a network has disappeared from the engine, so that it is recreated soon. Does not block. */
     default void missing() {}
 
-    /** A container with attachments has started. Does not block. */
+    /** Reports that a container with attachments has started. Does not block. */
     default void started() {}
 }

@@ -3,19 +3,19 @@ package dev.mure.agent.runtime;
 import java.util.List;
 
 /**
- * How a container is in the networks of its task, which its node has made before.
+ * A container's attachments to its task's networks, which the node has already created.
  *
- * @param networks none: the engine's own, or that of its node
- * @param nameServers of the names in them
+ * @param networks empty for the engine's default network or the host network
+ * @param nameServers the servers that resolve the names in these networks
  */
 public record NetworkAttachments(List<Attachment> networks, List<String> nameServers) {
 
     public static final NetworkAttachments NONE = new NetworkAttachments(List.of(), List.of());
 
     /**
-     * A network and the container's address there.
+     * A network and the container's address in it.
      *
-     * @param network the engine's name for it
+     * @param network the engine's name for the network
      */
     public record Attachment(String network, String address) {}
 

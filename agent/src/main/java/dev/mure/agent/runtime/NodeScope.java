@@ -1,4 +1,4 @@
 package dev.mure.agent.runtime;
 
-/** Whose containers are meant: those of one node of one cluster. All others on the machine are not ours to touch. */
+/** Selects the containers of one node of one cluster. All other containers on the host must be left untouched. */
 public record NodeScope(String clusterId, String nodeId) {}

@@ -15,31 +15,33 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What clients have open with a program, as the kernel tells it. What it can't tell nobody waits for.
+ * Observes the client connections of a process through the kernel's socket tables. If the tables are unreadable,
+ * nothing is awaited.
  *
- * @param net
- *            what the kernel says of the program's network, such as {@code /proc/7/net}
- * @param ports
- *            those that are its own
+ * @param procNet the process's network directory, such as {@code /proc/7/net}
+ * @param ports matches the ports that belong to the process
  */
 public record OpenConnections(Path net, IntPredicate ports) {
 
-    /** A program that accepts none in that time will not do so later. */
+    /** A process that has not accepted its pending connections by then is assumed never to do so. */
     private static final Duration ACCEPTING = Duration.ofSeconds(3);
     private static final Duration SHORT_LOOK = Duration.ofMillis(20);
-    /** The list may be long. */
+    /** Longer, because the socket table may be large. */
     private static final Duration LOOK = Duration.ofMillis(200);
 
-    /** Local port, state, and of one that listens how many wait to be accepted. */
+    /** Captures the local port, the state and, for a listening socket, the length of the accept queue. */
     private static final Pattern SOCKET = Pattern
             .compile("(?m)^ *\\d+: [0-9A-F]+:([0-9A-F]{4}) [0-9A-F:]+ ([0-9A-F]{2}) [0-9A-F]{8}:([0-9A-F]{8}) ");
     private static final String LISTENS = "0A";
-    /** Established, about to be, and those to which the client has said all. */
+    /** ESTABLISHED, SYN_RECV and CLOSE_WAIT. */
     private static final Set<String> OPEN = Set.of("01", "03", "08");
 
     private record Socket(int port, String state, boolean hasWaiting) {}
 
-    /** Waits until the program has accepted those that came, if it does so soon: when it ends the others are reset, however well it ends. */
+    /**
+     * Waits briefly until the process has accepted all pending connections, because those still queued are reset when
+     * it exits, even on a graceful shutdown.
+     */
     public void awaitAccepted() throws InterruptedException {
         Deadline end = Deadline.in(ACCEPTING);
         while (!areAccepted() && !end.isOver()) {
@@ -48,10 +50,9 @@ public record OpenConnections(Path net, IntPredicate ports) {
     }
 
     /**
-     * Waits until none is open.
+     * Waits until no client connection is open.
      *
-     * @param limit
-     *            for so long at most; asked again and again
+     * @param timeout the maximum wait; re-evaluated at each poll
      */
     public void awaitNone(Supplier<Duration> limit) throws InterruptedException {
         long begin = System.nanoTime();
@@ -64,7 +65,7 @@ public record OpenConnections(Path net, IntPredicate ports) {
         return sockets().stream().noneMatch(socket -> socket.state.equals(LISTENS) && socket.hasWaiting);
     }
 
-    /** The program's own calls of others don't count. */
+    /** True if no inbound connection is open. The process's outbound connections are ignored. */
     boolean areNone() {
         List<Socket> sockets = sockets();
         Set<Integer> doors = sockets.stream()

@@ -3,24 +3,27 @@ package dev.mure.agent.runtime;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Makes what programs write fit to be replicated and shown: short, and without anything that a terminal would obey. */
+/** Makes process output safe to replicate and display: truncates it and strips terminal control sequences. */
 public final class OutputSanitizer {
 
-    /** As many lines of a task's output are kept with its failure. */
+    /** Number of output lines that are stored with a task's failure. */
     public static final int MAX_LINES = 10;
-    /** A longer line is cut. In UTF-16 code units, the last of which is then an ellipsis. */
+    /** Maximum line length in UTF-16 code units, including the ellipsis that ends a truncated line. */
     public static final int MAX_LINE_CHARS = 400;
-    /** Of a check's output, which is part of an error's single line. */
+    /** Maximum length of a health check's output, which becomes part of a one-line error. */
     private static final int MAX_CHECK_CHARS = 200;
 
-    /** Colours and cursor movements (ECMA-48 control sequences), which would leave their letters behind. */
+    /**
+     * Colours and cursor movements (ECMA-48 control sequences). Removing only the escape character would leave their
+     * parameters behind.
+     */
     private static final Pattern TERMINAL_SEQUENCE = Pattern.compile("\u001B\\[[0-?]*[ -/]*[@-~]");
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cntrl}\\u0080-\\u009F\\u2028\\u2029]");
     private static final Pattern BLANKS = Pattern.compile("\\s+");
 
     private OutputSanitizer() {}
 
-    /** The last lines that say something, oldest first, each made printable and cut. */
+    /** Returns the last non-blank lines, oldest first, each sanitized and truncated. */
     public static List<String> lastLines(List<String> output) {
         List<String> lines = output.stream().map(OutputSanitizer::printable).filter(line -> !line.isBlank()).toList();
         return lines.subList(Math.max(0, lines.size() - MAX_LINES), lines.size()).stream()
@@ -28,13 +31,13 @@ public final class OutputSanitizer {
                 .toList();
     }
 
-    /** All of a check's output in one short line. */
+    /** Collapses a health check's output into one short line. */
     public static String oneLine(String output) {
         return cut(BLANKS.matcher(printable(BLANKS.matcher(output).replaceAll(" "))).replaceAll(" ").strip(),
                 MAX_CHECK_CHARS);
     }
 
-    /** The text, or as much of its beginning as fits with an ellipsis; never half of a character. */
+    /** Truncates the string with an ellipsis if it is too long. Never splits a surrogate pair. */
     public static String cut(String text, int maxChars) {
         if (text.length() <= maxChars) {
             return text;

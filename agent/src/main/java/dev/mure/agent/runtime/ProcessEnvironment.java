@@ -9,32 +9,31 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** The variables with which a process was started, by which the machine knows whose it is. */
+/** Reads the environment with which a process was started, by which the agent identifies its owner. */
 public final class ProcessEnvironment {
 
     private static final Duration LIMIT = Duration.ofSeconds(1);
     private static final Duration LOOK = Duration.ofMillis(1);
-    /** Some have none at all. */
+    /** Number of empty reads after which a process is taken to have no environment at all. */
     private static final int LOOKS = 10;
 
     private ProcessEnvironment() {}
 
     /**
-     * Reads them, {@code KEY=value} each; none if the process is gone or not ours.
+     * Returns the variables, each as {@code KEY=value}; empty if the process is gone or belongs to another user.
      *
-     * @param process
-     *            what the kernel says of it, such as {@code /proc/7}
+     * @param process the process's directory, such as {@code /proc/7}
      */
     public static List<String> of(Path process) {
         Deadline end = Deadline.in(LIMIT);
         int none = 0;
-        // While it becomes another program it has none for a moment, and what is read just before breaks off.
+        // During an exec the environment is briefly empty, and a read just before it is truncated.
         while (!end.isOver()) {
             String all = read(process, "environ");
             if (!all.isEmpty() && all.equals(read(process, "environ"))) {
                 return List.of(all.split("\0", -1));
             }
-            boolean isOver = !Files.exists(process.resolve("exe")); // Or one of the kernel's own.
+            boolean isOver = !Files.exists(process.resolve("exe")); // Also true for a kernel thread.
             if (isOver || (all.isEmpty() && !read(process, "cmdline").isEmpty() && ++none == LOOKS)) {
                 return List.of();
             }

@@ -3,7 +3,7 @@ package dev.mure.agent.runtime;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.RegistryLogin;
 
-/** Logins as managers send them, made into what is safe to print. */
+/** Converts the registry credentials that managers send into a type that is safe to log. */
 public final class RegistryLogins {
 
     private RegistryLogins() {}

@@ -4,16 +4,16 @@ import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
 import java.io.IOException;
 
-/** A command that runs beside a task's program. One thread reads, another writes. */
+/** A command that runs alongside a task's main process. One thread reads while another writes. */
 public interface RunningCommand extends AutoCloseable {
 
-    /** The next output; the last one is the exit code. */
+    /** Returns the next output; the last one is the exit code. */
     TaskOutput read() throws IOException, ContainerRuntimeException, InterruptedException;
 
-    /** Gives it input, the end of it, or another size of its terminal. */
+    /** Sends input, the end of input, or a terminal resize. */
     void write(TaskInput input) throws IOException, ContainerRuntimeException, InterruptedException;
 
-    /** Lets go of it. Its processes may go on: see {@link CommandProcesses}. */
+    /** Detaches from the command. Its processes may keep running; see {@link CommandProcesses}. */
     @Override
     void close();
 }

@@ -6,24 +6,17 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What runs the containers.
+ * Describes a container runtime.
  *
- * @param runtime
- *            `docker` or `process`
- * @param version
- *            of the container engine; of Mure itself for processes
- * @param support
- *            what it makes of a task's spec
- * @param data
- *            directories with the images that it pulls and what containers write; none if they are not on this machine, or it pulls no images
- * @param portsAtStart
- *            whether a task can be reached only at ports that were published when it started
- * @param resources
- *            what its administrator has declared to it
- * @param swarmNodeId
- *            which node of a Docker Swarm it is; empty if it is in none
- * @param labels
- *            from the engine's configuration, sorted by key
+ * @param runtime {@code docker} or {@code process}
+ * @param version the container engine's version; Mure's own for the process runtime
+ * @param support the spec fields that the runtime rejects or ignores
+ * @param dataDirectories the directories with pulled images and container data; empty if they are not on this host, or
+ *     if the runtime pulls no images
+ * @param portsAtStart true if a task is reachable only at ports that were published when it started
+ * @param resources the generic resources declared in the engine's configuration
+ * @param swarmNodeId the engine's node id in a Docker Swarm; empty if it is in none
+ * @param labels the labels from the engine's configuration, sorted by key
  */
 public record RuntimeDescription(String runtime, String version, SpecSupport support, List<Path> data,
         boolean portsAtStart, List<GenericResource> resources, String swarmNodeId, List<Label> labels) {
@@ -34,7 +27,7 @@ public record RuntimeDescription(String runtime, String version, SpecSupport sup
         labels = List.copyOf(labels);
     }
 
-    /** One that pulls no images. */
+    /** Describes a runtime that pulls no images. */
     public RuntimeDescription(String runtime, String version, SpecSupport support, boolean portsAtStart) {
         this(runtime, version, support, List.of(), portsAtStart, List.of(), "", List.of());
     }

@@ -16,20 +16,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a runtime makes of the fields of a task's spec, which are named like {@code container.read_only}.
+ * The fields of a task spec that a runtime does not implement, named like {@code container.read_only}.
  *
- * @param unsupported what it refuses
- * @param ignored what it passes over
+ * @param unsupported the fields that the runtime rejects
+ * @param ignored the fields that the runtime ignores
  */
 public record SpecSupport(List<String> unsupported, List<String> ignored) {
 
     private static final String LOG_DRIVER = "log_driver";
-    /** What is done when a node is chosen. */
+    /** Fields that the scheduler implements. */
     private static final Set<String> PLACED = Set.of("resources.limits.generic_resources");
 
     /**
-     * Of a runtime that does something for these fields. What of the others came after the first release it refuses. What was passed over
-     * then still is, or services that run would end.
+     * Returns the support of a runtime that implements the given fields. Other fields are rejected if they were added
+     * after the first release. Those of the first release are still ignored, because running services would otherwise
+     * fail.
      */
     public static SpecSupport honouring(Set<String> fields) {
         Map<String, FieldDescriptor> others = new TreeMap<>();
@@ -46,7 +47,7 @@ public record SpecSupport(List<String> unsupported, List<String> ignored) {
         return new SpecSupport(byAge.getOrDefault(true, List.of()), byAge.getOrDefault(false, List.of()));
     }
 
-    /** The same of a runtime that lacks what these fields need. */
+    /** Returns a copy in which the given fields are unsupported too. */
     public SpecSupport without(String... fields) {
         return new SpecSupport(Stream.concat(unsupported.stream(), Stream.of(fields)).distinct().sorted().toList(),
                 ignored);

@@ -6,18 +6,18 @@ import dev.mure.v1.TaskCommand;
 import java.io.IOException;
 
 /**
- * What people do with a task from outside: read its log, run a command beside its program. All methods block, and end early with
- * {@link InterruptedException} when the calling thread is interrupted.
+ * User access to a task: reading its log, and running a command alongside its main process. All methods block, and
+ * throw {@link InterruptedException} when the calling thread is interrupted.
  */
 public interface TaskAccess {
 
-    /** Takes a log bit by bit. It may take its time: whoever reads the log waits. */
+    /** Receives a log in batches. May block, which applies backpressure to the reader. */
     @FunctionalInterface
     interface LogSink {
         void take(LogLines lines) throws IOException, InterruptedException;
     }
 
-    /** Reads a log; one that is followed until the container has ended. */
+    /** Reads a log; in follow mode, until the container has exited. */
     void readLog(ContainerRef container, LogPart part, LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException;
 

@@ -7,19 +7,16 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Bounds blocking calls that have no deadline of their own, and makes them end for the caller when it is interrupted. */
+/** Adds a timeout to blocking calls that have none, and makes them interruptible for the caller. */
 public final class TimedCall {
 
     private TimedCall() {}
 
     /**
-     * Makes the call on a virtual thread of its own and waits for it, at most {@code limit}; then the call is interrupted
-     * and left alone.
+     * Runs the call on its own virtual thread and waits at most for the timeout; then interrupts and abandons the call.
      *
-     * @param what
-     *            names the call in thread dumps and messages
-     * @throws ContainerRuntimeException
-     *             what the call throws, or UNREACHABLE when it is late
+     * @param operation names the call in thread dumps and messages
+     * @throws ContainerRuntimeException if the call throws it, or UNREACHABLE on a timeout
      */
     public static <T> T make(String what, Duration limit, Callable<T> call)
             throws ContainerRuntimeException, InterruptedException {

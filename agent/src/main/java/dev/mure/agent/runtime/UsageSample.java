@@ -4,24 +4,19 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * What containers use, as the kernel counts it.
+ * The resource usage of containers, from the kernel's counters.
  *
- * @param found
- *            of those that run and could be read in time
- * @param trouble
- *            why some that run are left out, in one line for the user; empty if none is
+ * @param readings for the containers that are running and could be read in time
+ * @param problem a one-line, human-readable reason why some running containers are missing; empty if none is
  */
 public record UsageSample(Map<ContainerRef, Reading> found, String trouble) {
 
     /**
-     * One look at a container's counters.
+     * One reading of a container's counters.
      *
-     * @param memoryBytes
-     *            without files that the kernel only keeps at hand
-     * @param cpuTime
-     *            since it started, of all its processes
-     * @param at
-     *            when they were read, on a clock of which only differences count
+     * @param memoryBytes excludes reclaimable page cache
+     * @param cpuTime the total of all its processes since the container started
+     * @param at the time of the reading, on a clock with an arbitrary origin
      */
     public record Reading(long memoryBytes, Duration cpuTime, Duration at) {}
 

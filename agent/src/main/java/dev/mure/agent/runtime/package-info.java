@@ -1,6 +1,6 @@
 /**
- * The port to whatever runs containers on this machine, with its values. {@code runtime.docker} and {@code runtime.process}
- * implement it; {@code task} calls it. Knows nothing of managers and sessions.
+ * The interface to the container runtime on this host, and its value types. {@code runtime.docker} and
+ * {@code runtime.process} implement it; {@code task} calls it. Independent of managers and sessions.
  */
 @NullMarked
 package dev.mure.agent.runtime;

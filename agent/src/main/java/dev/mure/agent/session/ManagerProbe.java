@@ -12,13 +12,16 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Asks a manager whether it is still there, by gRPC's standard health check on the same connection. A stopped process or a
- * cut network would otherwise be noticed after 10 s at the earliest, the shortest keepalive time that gRPC allows. Any answer
- * will do, also that there is no such service.
+ * Checks that a manager is alive, with a standard gRPC health check on the session's connection. Otherwise a suspended
+ * process or a network partition would go unnoticed for at least 10 s, the minimum keep-alive time that gRPC allows.
+ * Any response counts as alive, even that the service is not implemented.
  */
 final class ManagerProbe {
 
-    /** The standard's messages without their fields, which are of no interest: the question is about the whole server. */
+    /**
+     * Uses empty messages instead of the standard ones: the check covers the whole server, so their fields are
+     * irrelevant.
+     */
     private static final MethodDescriptor<Empty, Empty> CHECK = MethodDescriptor.<Empty, Empty>newBuilder()
             .setType(MethodDescriptor.MethodType.UNARY)
             .setFullMethodName("grpc.health.v1.Health/Check")
@@ -28,7 +31,7 @@ final class ManagerProbe {
 
     private ManagerProbe() {}
 
-    /** Whether the manager answers within the limit. Blocks. */
+    /** Returns true if the manager responds within the timeout. Blocks. */
     static boolean answers(Channel channel, Duration limit) {
         try {
             Empty _ = ClientCalls.blockingUnaryCall(channel, CHECK,

@@ -12,8 +12,8 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Which manager to try next: the one that served last, then all others in random order, so that the agents of a lost manager
- * spread over the rest. Used by one thread.
+ * Selects the next manager to connect to: first the one that served the last session, then all others in random order,
+ * so that the agents of a failed manager spread over the rest. Not thread-safe.
  */
 final class ManagerSelector {
 
@@ -24,12 +24,10 @@ final class ManagerSelector {
     private Optional<String> lastGood = Optional.empty();
 
     /**
-     * Makes a roster.
+     * Creates a selector. At least one of the two lists must be non-empty.
      *
-     * @param configured
-     *            addresses given at start, which are never dropped; at least one, or one learned
-     * @param learned
-     *            what an earlier agent was told by the cluster
+     * @param configured the addresses given at startup, which are never dropped
+     * @param learned the addresses that an earlier run of the agent received from the cluster
      */
     ManagerSelector(List<String> configured, List<String> learned, Random random) {
         this.configured = List.copyOf(configured);
@@ -41,7 +39,7 @@ final class ManagerSelector {
         }
     }
 
-    /** The next one to try. In each round of {@link #size} tries every manager comes up once. */
+    /** Returns the next manager to try. Each round of {@link #size} attempts returns every manager once. */
     String next() {
         if (round.isEmpty()) {
             List<String> shuffled = new ArrayList<>(known);
@@ -56,13 +54,13 @@ final class ManagerSelector {
         return known.size();
     }
 
-    /** That one serves us; it is the first to be tried after the session. */
+    /** Records that the manager serves this agent, so that it is tried first after the session. */
     void served(String manager) {
         lastGood = Optional.of(manager);
         round.clear();
     }
 
-    /** That one is lost: it comes last in the next round. */
+    /** Records that the session with the manager was lost, so that it is tried last in the next round. */
     void lost(String manager) {
         if (lastGood.filter(manager::equals).isPresent()) {
             lastGood = Optional.empty();
@@ -75,7 +73,7 @@ final class ManagerSelector {
         }
     }
 
-    /** The cluster told which managers there are; the configured ones stay. */
+    /** Replaces the known managers with the cluster's list. The configured addresses are retained. */
     void learn(Collection<String> managers) {
         known.clear();
         known.addAll(managers);

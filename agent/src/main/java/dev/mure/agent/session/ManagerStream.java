@@ -18,8 +18,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream to one manager, for callers that block. The only place that knows gRPC's callbacks: they fill a queue, which
- * can't overflow, as no more messages are asked for than it has places.
+ * A blocking wrapper around the gRPC stream to one manager, and the only class that handles gRPC's callbacks. The
+ * callbacks fill a queue, which cannot overflow because flow control requests no more messages than the queue can hold.
  */
 final class ManagerStream implements AutoCloseable {
 
@@ -49,10 +49,9 @@ final class ManagerStream implements AutoCloseable {
     }
 
     /**
-     * Sends when the transport has room.
+     * Sends a message, waiting until the transport is ready.
      *
-     * @throws SessionEndedException
-     *             the stream is over, or there was no room within the limit
+     * @throws SessionEndedException if the stream has ended, or the transport was not ready within the timeout
      */
     void send(AgentMessage message, Duration limit) throws SessionEndedException, InterruptedException {
         long left = limit.toNanos();
@@ -74,12 +73,12 @@ final class ManagerStream implements AutoCloseable {
         }
     }
 
-    /** The next message, when one comes within the limit. One thread at a time. */
+    /** Returns the next message; empty on timeout. Only one thread may call this at a time. */
     Optional<ManagerMessage> receive(Duration limit) throws SessionEndedException, InterruptedException {
         return switch (events.poll(limit.toNanos(), TimeUnit.NANOSECONDS)) {
             case null -> Optional.empty();
             case Event.Message(ManagerMessage message) -> {
-                // There is room for another one now.
+                // The queue now has space for one more message.
                 lock.lock();
                 try {
                     call.orElseThrow().request(1);
@@ -92,7 +91,7 @@ final class ManagerStream implements AutoCloseable {
         };
     }
 
-    /** Ends the stream from our side; whoever receives hears why. */
+    /** Cancels the stream. The receiving thread gets the given exception. */
     void fail(SessionEndedException why) {
         callbacks.end(why);
         lock.lock();
@@ -103,7 +102,7 @@ final class ManagerStream implements AutoCloseable {
         }
     }
 
-    /** Says goodbye, so that the manager knows at once. */
+    /** Half-closes the stream, so that the manager notices the end of the session immediately. */
     @Override
     public void close() {
         lock.lock();
@@ -150,7 +149,7 @@ final class ManagerStream implements AutoCloseable {
 
         void end(SessionEndedException why) {
             if (ended.compareAndSet(null, why)) {
-                boolean _ = events.offer(new Event.End(why)); // Its place is never taken by a message.
+                boolean _ = events.offer(new Event.End(why)); // The extra queue slot is reserved for this event.
             }
             wakeSender();
         }

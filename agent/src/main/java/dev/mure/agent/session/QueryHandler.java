@@ -16,7 +16,7 @@ import dev.mure.v1.StreamOpened;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What this node answers to managers' questions. */
+/** Handles the queries that managers send to this node. */
 public final class QueryHandler {
 
     private final ContainerRuntime runtime;
@@ -29,10 +29,10 @@ public final class QueryHandler {
         this.meter = new UsageCollector(runtime, tasks::running);
     }
 
-    /** Finds out what is asked; that may take as long as somebody waits for it. */
+    /** Handles a query. May block for as long as the query's timeout. */
     AgentAnswer answer(AgentQuestion question) throws InterruptedException {
         AgentAnswer.Builder answer = AgentAnswer.newBuilder().setId(question.getId());
-        // So that the reason gets there before who asks gives up.
+        // Use 90 % of the timeout, so that an error reaches the caller before it gives up.
         Duration limit = Duration.ofSeconds(question.getPatience().getSeconds(), question.getPatience().getNanos())
                 .dividedBy(10).multipliedBy(9);
         try {

@@ -40,20 +40,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a session with some manager. {@link #run} blocks for the life of the agent; while a session is held, two more virtual
- * threads send what is to be sent and ask whether the manager still answers. No manager and no session ever touch a
- * container: what is lost here is only news.
+ * Maintains a session with one of the managers. {@link #run} blocks for the lifetime of the agent. During a session two
+ * more virtual threads run: one sends statuses and heartbeats, the other probes the manager. Losing a manager or a
+ * session never affects a container; it only interrupts updates.
  */
 public final class SessionClient {
 
     private static final Logger log = LoggerFactory.getLogger(SessionClient.class);
 
-    /** Bounds each wait for a message, so that no thread waits for ever; nothing happens when it is over. */
+    /** Bounds each wait for a message, so that no thread blocks forever. Expiry has no effect. */
     private static final Duration LISTEN_LIMIT = Duration.ofMinutes(1);
     private static final Duration GOODBYE_LIMIT = Duration.ofSeconds(1);
     private static final Duration DEFAULT_HEARTBEAT = Duration.ofSeconds(1);
     private static final Duration MIN_HEARTBEAT = Duration.ofMillis(10);
-    /** Of one outage. A reason that has a time in it is a new one at each try. */
+    /** Per outage. Bounded because a reason that contains a time differs on every attempt. */
     private static final int MOST_COMPLAINTS = 20;
 
     private final String nodeId;
@@ -73,25 +73,19 @@ public final class SessionClient {
     private final Supplier<Optional<AttachedContainers>> containers;
     private final ManagerSelector roster;
 
-    // Only the thread of run().
+    // Accessed only by the thread that calls run().
     private int fruitless;
     private final Set<String> complaints = new HashSet<>();
 
     /**
-     * Does not connect yet.
+     * Creates the client without connecting.
      *
-     * @param description
-     *            what managers are told of the node; when it changes they are told in a new session
-     * @param join
-     *            managers' addresses given at start, added to those in the cluster's record
-     * @param dial
-     *            opens a channel to an address; the client closes it
-     * @param standing
-     *            told what the cluster wants of this node; must not block
-     * @param trouble
-     *            what keeps the node from taking tasks; empty if nothing does
-     * @param containers
-     *            the plain containers in attachable networks; empty while they are unknown
+     * @param description the node description for managers; a change starts a new session
+     * @param joinAddresses the manager addresses given at startup, in addition to those in the cluster record
+     * @param dial opens a channel to an address; this client closes the channel
+     * @param onStanding receives the cluster's desired state for this node; must not block
+     * @param nodeProblem the reason why the node cannot run tasks; empty if it can
+     * @param containers the standalone containers in attachable networks; empty while they are unknown
      */
     public SessionClient(String nodeId, String nodeName, Supplier<NodeDescription> description, List<String> join,
             ClusterFile cluster,
@@ -119,10 +113,9 @@ public final class SessionClient {
     }
 
     /**
-     * Goes from session to session until the thread is interrupted.
+     * Runs one session after another until the thread is interrupted.
      *
-     * @throws WrongClusterException
-     *             a manager says that this node is none of its cluster's
+     * @throws WrongClusterException if a manager reports that this node is not a member of its cluster
      */
     public void run() throws WrongClusterException, InterruptedException {
         while (true) {
@@ -151,7 +144,10 @@ public final class SessionClient {
         }
     }
 
-    /** Without its engine the node holds a session too: what runs there is left alone, and everybody can see what is wrong. */
+    /**
+     * Tolerates an unavailable engine: the node still opens a session, so that its tasks are left alone and the problem
+     * is visible to users.
+     */
     private void adopt(String clusterId) throws ContainerRuntimeException, InterruptedException {
         try {
             tasks.adopt(clusterId);
@@ -163,7 +159,7 @@ public final class SessionClient {
         }
     }
 
-    /** One session, from hello to its end. */
+    /** Runs one session, from the hello message until it ends. */
     private void converse(String manager)
             throws SessionEndedException, WrongClusterException, ContainerRuntimeException, InterruptedException {
         fruitless++;
@@ -183,7 +179,7 @@ public final class SessionClient {
                 roster.lost(manager);
             }
         } finally {
-            // Lets a goodbye through.
+            // Shut down gracefully, so that the half-close reaches the manager.
             if (!channel.shutdown().awaitTermination(GOODBYE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
                 channel.shutdownNow();
             }
@@ -217,7 +213,7 @@ public final class SessionClient {
         return first.get().getWelcome();
     }
 
-    /** Remembers the cluster before anything is done for it, so that a restarted agent knows whose containers it holds. */
+    /** Persists the cluster id before any task runs, so that a restarted agent can identify its containers. */
     private void join(String manager, String clusterId)
             throws WrongClusterException, ContainerRuntimeException, InterruptedException {
         String known = cluster.record().clusterId();
@@ -310,7 +306,7 @@ public final class SessionClient {
         }
     }
 
-    /** Others may wait for the confirmation with the end of a task. */
+    /** Applies the routes and acknowledges them. A task's stop may be held until this acknowledgement. */
     private void follow(Routes changed, ManagerStream stream, Executor answering) {
         AgentMessage confirmation = AgentMessage.newBuilder()
                 .setRoutesTaken(RoutesTaken.newBuilder().setIndex(changed.getIndex()))
@@ -320,7 +316,7 @@ public final class SessionClient {
         });
     }
 
-    // --- The sending thread
+    // --- Sender thread
 
     private void send(ManagerStream stream, Duration heartbeat, NodeDescription told) {
         Optional<AttachedContainers> sent = Optional.empty();
@@ -355,7 +351,7 @@ public final class SessionClient {
         }
     }
 
-    // --- The probing thread
+    // --- Probe thread
 
     private void probe(ManagedChannel channel, ManagerStream stream) {
         try {
@@ -382,13 +378,16 @@ public final class SessionClient {
         return period.compareTo(MIN_HEARTBEAT) < 0 ? MIN_HEARTBEAT : period;
     }
 
-    /** A random one, so that the agents of a lost manager do not come all at once. */
+    /** Sleeps with jitter, so that the agents of a failed manager do not all reconnect at the same time. */
     private void pause() throws InterruptedException {
         long longest = settings.longestPause(fruitless, roster.size()).toNanos();
         Thread.sleep(Duration.ofNanos(longest / 2 + random.nextLong(longest / 2 + 1)));
     }
 
-    /** Each reason once per outage: the first is often not the cause, which only another manager gives. */
+    /**
+     * Logs each distinct reason once per outage: the first one is often not the root cause, which only another manager
+     * reports.
+     */
     private void complain(String what) {
         if (complaints.size() < MOST_COMPLAINTS && complaints.add(what)) {
             log.warn("No session, trying on: {}", what);

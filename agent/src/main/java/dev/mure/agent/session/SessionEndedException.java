@@ -4,7 +4,10 @@ import dev.mure.trust.TrustFailureReason;
 import io.grpc.Status;
 import java.util.Optional;
 
-/** The stream to a manager is over. Another one may be tried unless the cluster will have nothing to do with the agent. */
+/**
+ * Signals that the stream to a manager has ended. The agent may try another manager, unless the cluster has rejected
+ * it.
+ */
 final class SessionEndedException extends Exception {
 
     private static final long serialVersionUID = 1L;
@@ -29,7 +32,7 @@ final class SessionEndedException extends Exception {
         return reason;
     }
 
-    /** The manager says that it will never serve this agent. */
+    /** Returns true if the manager has permanently rejected this agent. */
     boolean isRefused() {
         return refused;
     }
@@ -40,7 +43,7 @@ final class SessionEndedException extends Exception {
         if (distrust.isPresent()) {
             return distrust.get();
         }
-        // What gRPC adds in further lines is of no use to a user.
+        // Keep only the first line: the details that gRPC appends are of no use to a user.
         String detail = Optional.ofNullable(status.getDescription())
                 .flatMap(description -> description.lines().findFirst())
                 .map(line -> ": " + line)

@@ -3,22 +3,18 @@ package dev.mure.agent.session;
 import java.time.Duration;
 
 /**
- * Times of the session.
+ * The timeouts and intervals of a session.
  *
- * @param retryMin
- *            pause after a try while there are managers that were not tried; doubles with every round in which none served us
- * @param longestRound
- *            for the pauses of a whole round, however long the outage. All managers must come up in the time that a new leader leaves
- *            a node to come back, five seconds by default, or its tasks are started elsewhere
- * @param welcomeLimit
- *            from the attempt to connect to the welcome
- * @param probePeriod
- *            between two questions whether the manager still answers, each of which has {@code probeLimit}
- * @param ackLimit
- *            for the acknowledgement of a report; then another manager is tried
- * @param linger
- *            how long a status waits that nobody waits for, see {@link StatusOutbox}; longer than a container takes to
- *            start, or the report of STARTING would be on its way when RUNNING comes up, which then had to wait for it
+ * @param minRetryDelay the delay after a failed attempt during the first round; doubles with every round in which no
+ *     manager accepted the session
+ * @param maxRoundDelay the maximum sum of the delays in one round, however long the outage. Every manager must be tried
+ *     within the grace period that a new leader gives a node to reconnect, five seconds by default; otherwise the
+ *     node's tasks are rescheduled
+ * @param welcomeTimeout the maximum time from the connection attempt to the welcome message
+ * @param probeInterval the time between two liveness probes of the manager, each limited by {@code probeTimeout}
+ * @param ackTimeout the maximum time to wait for the acknowledgement of a report before trying another manager
+ * @param linger the time for which a non-urgent status is held back; see {@link StatusOutbox}. Longer than a container
+ *     takes to start, because otherwise the RUNNING report would have to wait behind an in-flight STARTING report
  */
 public record SessionSettings(Duration retryMin, Duration longestRound, Duration welcomeLimit, Duration probePeriod,
         Duration probeLimit, Duration ackLimit, Duration linger) {
@@ -29,10 +25,10 @@ public record SessionSettings(Duration retryMin, Duration longestRound, Duration
     }
 
     /**
-     * The longest pause before the next try.
+     * Returns the maximum delay before the next attempt.
      *
-     * @param fruitless tries since the last session
-     * @param managers how many there are to try
+     * @param failedAttempts the number of attempts since the last session
+     * @param managers the number of managers to try
      */
     Duration longestPause(int fruitless, int managers) {
         int rounds = fruitless / managers;

@@ -15,14 +15,15 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Statuses that no manager has acknowledged yet: the furthest of each task. At most one report is on its way; what comes up
- * meanwhile goes with the next one, and all of it again after a new stream was opened. Bounded by the number of tasks.
+ * Holds the most advanced status of each task until a manager acknowledges it, so its size is bounded by the number of
+ * tasks. At most one report is in flight; statuses that arrive meanwhile are batched into the next one, and everything
+ * unacknowledged is resent on a new stream.
  *
- * <p>Statuses that others wait for are sent at once, and take along those that linger.
+ * <p>Urgent statuses are sent immediately, together with any deferred ones.
  */
 public final class StatusOutbox implements StatusSink {
 
-    /** Keeps a report far below the limit of a gRPC message. */
+    /** Keeps a report far below gRPC's message size limit. */
     private static final int MAX_OBSERVATIONS = 1_000;
 
     private final long lingerNanos;
@@ -35,10 +36,9 @@ public final class StatusOutbox implements StatusSink {
     private Optional<InFlight> inFlight = Optional.empty();
 
     /**
-     * Makes an empty one.
+     * Creates an empty outbox.
      *
-     * @param linger
-     *            how long a status waits that nobody waits for
+     * @param linger the maximum time for which a non-urgent status is held back
      */
     public StatusOutbox(Duration linger) {
         this.lingerNanos = linger.toNanos();
@@ -49,7 +49,8 @@ public final class StatusOutbox implements StatusSink {
         lock.lock();
         try {
             Entry waiting = entries.get(taskId);
-            // A task only moves forward, so the newest is the furthest; an end is never overwritten whatever comes.
+            // Task states only advance, so the newest status is the most advanced. A terminal state is never
+            // overwritten by an earlier one.
             if (waiting == null || waiting.status().getState().getNumber() <= status.getState().getNumber()) {
                 long due = System.nanoTime() + (urgency == ReportPriority.AT_ONCE ? 0 : lingerNanos);
                 entries.put(taskId, new Entry(status, waiting == null || isOnItsWay(taskId, waiting)
@@ -73,7 +74,7 @@ public final class StatusOutbox implements StatusSink {
         }
     }
 
-    /** A new stream begins: what was on its way on an old one is sent again. */
+    /** Resets the outbox for a new stream, so that the report in flight on the old stream is resent. */
     void restart() {
         lock.lock();
         try {
@@ -85,7 +86,10 @@ public final class StatusOutbox implements StatusSink {
         }
     }
 
-    /** Waits, at most {@code limit}, until a report is due and none is on its way; it then counts as sent. */
+    /**
+     * Waits at most {@code timeout} until a report is due and none is in flight. The returned report counts as in
+     * flight.
+     */
     Optional<StatusReport> await(Duration limit) throws InterruptedException {
         long deadline = System.nanoTime() + limit.toNanos();
         lock.lock();
@@ -107,7 +111,9 @@ public final class StatusOutbox implements StatusSink {
         }
     }
 
-    /** The report was committed: what did not change since need not be sent again. */
+    /**
+     * Handles the acknowledgement of a committed report: removes the statuses that have not changed since it was sent.
+     */
     void acknowledge(long sequence) {
         lock.lock();
         try {
@@ -122,7 +128,7 @@ public final class StatusOutbox implements StatusSink {
         }
     }
 
-    /** How long the report on its way has been waiting for its acknowledgement; zero if there is none. */
+    /** Returns how long the in-flight report has been waiting for its acknowledgement; zero if none is in flight. */
     Duration unacknowledgedFor() {
         lock.lock();
         try {
@@ -136,7 +142,7 @@ public final class StatusOutbox implements StatusSink {
         return inFlight.filter(sent -> entry.equals(sent.sent().get(taskId))).isPresent();
     }
 
-    /** Nanoseconds until something has to be sent, at most 0 when it is time. */
+    /** Returns the nanoseconds until the next report is due; 0 or less if it is due now. */
     private long earliestDue(long now) {
         if (!volumes.isEmpty()) {
             return 0;

@@ -19,25 +19,24 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Measures what the running tasks use, when somebody asks and never else. The kernel counts processor time, not load: that comes of the
- * reading of the question before, or of two that are a moment apart. Thread-safe.
+ * Measures the resource usage of running tasks, only on demand. The kernel reports cumulative CPU time, so the load is
+ * computed from the previous query's reading, or else from two readings taken a moment apart. Thread-safe.
  */
 final class UsageCollector {
 
-    /** Processor time is counted in hundredths of a second. */
+    /** CPU time has a resolution of 10 ms. */
     private static final Duration SHORTEST = Duration.ofMillis(500);
-    /** A mean over more says nothing of now. */
+    /** An average over a longer time does not reflect the current load. */
     private static final Duration LONGEST = Duration.ofMinutes(2);
-    /** So long all managers get the same answer. */
+    /** All managers get the same cached result for this long. */
     private static final Duration SHARED = Duration.ofSeconds(1);
     private static final double NANOS_PER_CORE = 1e9;
 
-    /** Reads counters: {@link ContainerRuntime#measure}. */
+    /** Reads the usage counters; see {@link ContainerRuntime#measure}. */
     interface Counters {
         UsageSample read(List<ContainerRef> containers, Duration limit) throws InterruptedException;
     }
 
-    /** Lets time pass. */
     interface Pause {
         void of(Duration time) throws InterruptedException;
     }
@@ -47,12 +46,12 @@ final class UsageCollector {
     private final LongSupplier nanoTime;
     private final Pause pause;
     private final ReentrantLock lock = new ReentrantLock();
-    // Guarded by the lock.
+    // Guarded by lock.
     private final Map<ContainerRef, Reading> before = new HashMap<>();
     private TasksMeasured last = TasksMeasured.getDefaultInstance();
     private Deadline shared;
 
-    /** One for the containers that run whenever it is asked. */
+    /** Creates a collector for the containers that are running at the time of each query. */
     UsageCollector(ContainerRuntime runtime, Supplier<List<ContainerRef>> running) {
         this(runtime::measure, running, System::nanoTime, Thread::sleep);
     }
@@ -65,7 +64,7 @@ final class UsageCollector {
         shared = Deadline.in(Duration.ZERO, nanoTime);
     }
 
-    /** What can be found out within the limit. */
+    /** Returns the usage that can be measured within the timeout. */
     TasksMeasured measure(Duration limit) throws InterruptedException {
         Deadline end = Deadline.in(limit, nanoTime);
         if (!lock.tryLock(limit.toNanos(), TimeUnit.NANOSECONDS)) {
@@ -98,7 +97,10 @@ final class UsageCollector {
         return measured.build();
     }
 
-    /** Adds those of which there is an earlier reading, and returns the others. */
+    /**
+     * Reads the counters and adds a measurement for each container that has a usable earlier reading. Returns the other
+     * containers.
+     */
     private List<ContainerRef> read(List<ContainerRef> containers, Deadline end, TasksMeasured.Builder measured)
             throws InterruptedException {
         UsageSample readings = counters.read(containers, end.left());
@@ -117,14 +119,14 @@ final class UsageCollector {
         return firstSeen;
     }
 
-    /** The clock of an engine may have been set meanwhile. */
+    /** The engine's clock may have been adjusted between the readings. */
     private static boolean areComparable(Reading earlier, Reading now) {
         Duration apart = now.at().minus(earlier.at());
         return apart.isPositive() && apart.compareTo(LONGEST) <= 0;
     }
 
     private static TaskMeasure between(ContainerRef container, Reading earlier, Reading now) {
-        // A plain process that ends as an orphan takes its time with it.
+        // The total can decrease: when a plain process exits as an orphan, its CPU time no longer counts for the task.
         long spent = Math.max(0, now.cpuTime().minus(earlier.cpuTime()).toNanos());
         return TaskMeasure.newBuilder()
                 .setTaskId(container.taskId())

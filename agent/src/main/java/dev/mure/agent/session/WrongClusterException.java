@@ -1,11 +1,16 @@
 package dev.mure.agent.session;
 
-/** This node is none of the cluster whose managers it was sent to: of another one, or removed. Only a person can tell what is right. */
+/**
+ * Signals that this node is not a member of the cluster whose managers it contacted: it belongs to another cluster, or
+ * was removed. An operator has to resolve this.
+ */
 public final class WrongClusterException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    /** Says which cluster and which node. */
+    /**
+     * @param message names the cluster and the node
+     */
     public WrongClusterException(String message) {
         super(message);
     }

@@ -1,6 +1,6 @@
 /**
- * The agent's stream to a manager: assignments in, to {@link dev.mure.agent.task}; statuses out; to another manager when one
- * is lost. What it learns of the cluster goes to {@link dev.mure.agent.storage}.
+ * The agent's session with a manager: delivers assignments to {@link dev.mure.agent.task}, sends statuses, and fails
+ * over to another manager when the session is lost. Cluster information is persisted in {@link dev.mure.agent.storage}.
  */
 @NullMarked
 package dev.mure.agent.session;

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link ClusterRecord} in the file {@code cluster}. Changes are written by a thread of its own, the newest state
- * at a time, so that nobody waits for the disk; {@link #flush} waits.
+ * Persists the {@link ClusterRecord} in the file {@code cluster}. A background thread writes the latest state,
+ * coalescing updates, so that callers do not wait for the disk. Only {@link #flush} blocks.
  */
 public final class ClusterFile implements AutoCloseable {
 
@@ -39,7 +39,7 @@ public final class ClusterFile implements AutoCloseable {
         Thread.ofVirtual().name("cluster-file").start(this::writeChanges);
     }
 
-    /** Reads the file, if there is one. Makes its directory. */
+    /** Creates the directory if necessary, and reads the file if it exists. */
     public static ClusterFile open(Path directory) throws IOException {
         Files.createDirectories(directory);
         Path file = directory.resolve("cluster");
@@ -50,13 +50,13 @@ public final class ClusterFile implements AutoCloseable {
         return record.get();
     }
 
-    /** Changes the record now and the file soon. */
+    /** Updates the record immediately and the file asynchronously. */
     public void update(UnaryOperator<ClusterRecord> change) {
         record.updateAndGet(change);
         changes.release();
     }
 
-    /** Returns when the file holds the record. */
+    /** Blocks until the current record is written to the file. */
     public void flush() throws IOException {
         writeLock.lock();
         try {
@@ -70,7 +70,7 @@ public final class ClusterFile implements AutoCloseable {
         }
     }
 
-    /** Writes what is not written yet. */
+    /** Flushes pending changes. */
     @Override
     public void close() throws IOException {
         closed = true;
@@ -86,7 +86,7 @@ public final class ClusterFile implements AutoCloseable {
                 try {
                     flush();
                 } catch (IOException e) {
-                    // Only costs a detour after the next start; the next change tries again.
+                    // A stale file only costs extra work after the next start, and the next change retries the write.
                     log.warn("Can't write {}: {}", file, e.getMessage());
                 }
             }

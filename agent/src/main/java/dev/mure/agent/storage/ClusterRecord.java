@@ -4,17 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What an agent knows of its cluster.
+ * The agent's persistent information about its cluster.
  *
- * @param clusterId
- *            empty before the first welcome
- * @param epoch
- *            of the last assignments that were taken; with {@code index} the agent is served only by managers that are at
- *            least that far
- * @param managers
- *            gRPC addresses, HOST:PORT
- * @param settledNode
- *            the last one for which it was settled what others had left on the machine; empty in files of agents that did not ask
+ * @param clusterId empty before the first welcome message
+ * @param epoch the cluster epoch of the last applied assignments; the agent accepts only managers that have reached at
+ *     least this epoch and {@code index}
+ * @param managers the gRPC addresses, as HOST:PORT
+ * @param cleanedUpNode the last node id for which the containers of predecessor nodes on this host were cleaned up;
+ *     empty in files written by older agents, which did not check for them
  */
 public record ClusterRecord(String clusterId, long epoch, long index, List<String> managers,
         Optional<String> settledNode) {
@@ -41,7 +38,7 @@ public record ClusterRecord(String clusterId, long epoch, long index, List<Strin
         return new ClusterRecord(clusterId, epoch, index, managers, Optional.of(nodeId));
     }
 
-    /** Whether nothing on the machine is left to ask about for that node. */
+    /** Returns true if the node does not need to check this host for containers of predecessor nodes. */
     public boolean isSettled(String nodeId) {
         return settledNode.isEmpty() || settledNode.get().equals(nodeId);
     }

@@ -1,4 +1,4 @@
-/** What an agent keeps in the node's data directory over its own death. Knows nothing of the rest. */
+/** The state that an agent persists in the node's data directory across restarts. Depends on no other agent package. */
 @NullMarked
 package dev.mure.agent.storage;
 

@@ -10,7 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 
-/** A connection to a port of a task, each way ended by itself. One thread reads, another writes. */
+/** A TCP connection to a port of a task, with half-close in each direction. One thread reads while another writes. */
 final class PortConnection implements AutoCloseable {
 
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
@@ -38,7 +38,7 @@ final class PortConnection implements AutoCloseable {
         }
     }
 
-    /** What the task sends next, or that it sends nothing more. */
+    /** Returns the next chunk from the task, or an end marker at the end of the stream. */
     TaskOutput read() throws IOException {
         int count = in.read(part);
         return count < 0

@@ -5,7 +5,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Connections to managers, each kept as long as a stream uses it. A stream that nobody reads does not hold up others of its connection. */
+/**
+ * Reference-counted gRPC channels to managers, each kept open as long as a stream uses it. A stalled stream does not
+ * block other streams on its channel.
+ */
 final class SharedChannels {
 
     private static final class Shared {
@@ -24,7 +27,7 @@ final class SharedChannels {
         this.dial = dial;
     }
 
-    /** The use of a connection, until it is closed. */
+    /** A reference to a channel, released by closing the lease. */
     record Lease(ManagedChannel channel, Runnable end) implements AutoCloseable {
         @Override
         public void close() {

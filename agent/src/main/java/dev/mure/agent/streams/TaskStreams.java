@@ -31,15 +31,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The streams of this node that clients asked for. Each is a call of its own to the client's manager, on another connection than the
- * session, so that none holds up others, and all that it has begun ends with it.
+ * Serves the log, exec and port-forward streams that clients open to this node's tasks. Each stream is a separate call
+ * to the client's manager, on a different connection from the session, so that no stream blocks another. Everything
+ * that a stream starts ends with the stream.
  */
 public final class TaskStreams implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskStreams.class);
-    /** Of one stream's input that may wait until its task reads it. By itself that grows to 8 MB. */
+    /** The maximum input that one stream buffers until its task reads it. By default the window grows to 8 MB. */
     public static final int UNREAD_BYTES = 64 << 10;
-    /** Each takes two threads and some buffers. */
+    /** Each stream uses two threads and some buffers. */
     private static final int MOST = 1_000;
 
     private final ContainerRuntime runtime;
@@ -50,12 +51,10 @@ public final class TaskStreams implements AutoCloseable {
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("task-stream-", 0).factory());
 
     /**
-     * Without streams yet.
+     * Creates an instance with no open streams.
      *
-     * @param scope
-     *            whose containers may be reached
-     * @param dial
-     *            opens a channel to a manager; it is closed here
+     * @param scope the node whose containers are accessible
+     * @param dial opens a channel to a manager; this class closes the channel
      */
     public TaskStreams(ContainerRuntime runtime, Supplier<NodeScope> scope, Function<String, ManagedChannel> dial) {
         this.runtime = runtime;
@@ -63,16 +62,15 @@ public final class TaskStreams implements AutoCloseable {
         this.channels = new SharedChannels(dial);
     }
 
-    /** Ends commands that an earlier agent of this node left behind when it was killed. */
+    /** Kills the exec commands that an earlier agent of this node left behind when it was killed. */
     public void endLeftovers() throws InterruptedException {
         CommandProcesses.ofNode(scope.get().nodeId()).end();
     }
 
     /**
-     * Begins a stream; the call to the manager follows.
+     * Opens a stream; the call to the manager is made asynchronously.
      *
-     * @throws ContainerRuntimeException
-     *             if the task has nothing of the kind
+     * @throws ContainerRuntimeException if the task cannot provide the requested stream
      */
     public void open(OpenStream wanted) throws ContainerRuntimeException, InterruptedException {
         ExistingContainer held = runtime.find(scope.get(), wanted.getTaskId())
@@ -100,7 +98,7 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    /** What a stream does while its call is open. */
+    /** Serves one stream while its call is open. */
     private interface Work {
         void run(BlockingClientCall<AgentStreamMessage, TaskInput> call)
                 throws IOException, ContainerRuntimeException, StatusException, InterruptedException;
@@ -133,7 +131,7 @@ public final class TaskStreams implements AutoCloseable {
                 sendTrouble(call, e);
             }
             call.halfClose();
-            // Until the manager has taken all of it.
+            // Wait until the manager has received everything and closes the call.
             while (call.read() != null) {
                 log.debug("The manager said more than was asked for");
             }
@@ -166,7 +164,7 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    /** Started before the manager is called, which hears at once if that is in vain. */
+    /** Starts the command before the manager is called, so that a failure to start is returned immediately. */
     private Work run(ContainerRef container, String id, TaskCommand wanted)
             throws ContainerRuntimeException, InterruptedException {
         CommandProcesses processes = CommandProcesses.of(scope.get().nodeId(), id);
@@ -187,7 +185,7 @@ public final class TaskStreams implements AutoCloseable {
         };
     }
 
-    /** Tried before the manager is called, which hears at once if nobody listens there. */
+    /** Connects before the manager is called, so that a refused connection is returned immediately. */
     private Work connect(ContainerRef container, int port) throws ContainerRuntimeException, InterruptedException {
         InetSocketAddress address = runtime.endpoint(container, PortConfig.Protocol.TCP, port)
                 .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
@@ -209,7 +207,7 @@ public final class TaskStreams implements AutoCloseable {
         };
     }
 
-    /** Until the client has said all, or the task has closed the connection. */
+    /** Forwards input until the client half-closes or the task closes the connection. */
     private static void passInput(PortConnection connection, BlockingClientCall<AgentStreamMessage, TaskInput> call)
             throws StatusException, InterruptedException {
         try {
@@ -239,7 +237,7 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    /** A command that reads no more does not end the stream: what it writes still counts. */
+    /** Keeps the stream open if the command has closed its input, because its output still matters. */
     private static void write(RunningCommand command, TaskInput input) throws ContainerRuntimeException, InterruptedException {
         try {
             command.write(input);
@@ -264,7 +262,7 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    /** Ends all streams. */
+    /** Closes all streams. */
     @Override
     public void close() {
         threads.shutdownNow();

@@ -1,4 +1,7 @@
-/** What people do with tasks of this node, over calls that the agent makes to the manager that asked: logs, commands, connections. */
+/**
+ * Logs, exec and port forwarding for this node's tasks, served over calls that the agent makes to the requesting
+ * manager.
+ */
 @NullMarked
 package dev.mure.agent.streams;
 

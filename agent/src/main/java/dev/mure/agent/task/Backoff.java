@@ -4,42 +4,41 @@ import dev.mure.node.Deadline;
 import java.time.Duration;
 
 /**
- * How long one kind of trouble is put up with, and when to try again. Immutable.
+ * Exponential backoff for one series of failures, with a deadline for giving up. Immutable.
  *
- * @param hope until when the engine may come back
- * @param pause until the next try
+ * @param giveUpAt the deadline for the engine to recover
+ * @param retryAt the time of the next attempt
  */
 record Backoff(SupervisionSettings settings, int failures, Deadline hope, Deadline pause) {
 
-    /** No trouble: nothing to wait for. */
+    /** Returns the initial state: no failures and no delay. */
     static Backoff none(SupervisionSettings settings) {
         Deadline now = Deadline.in(Duration.ZERO);
         return new Backoff(settings, 0, now, now);
     }
 
-    /** Whether nothing has failed so far. */
     boolean isFirst() {
         return failures == 0;
     }
 
-    /** After one more failure: twice the pause, up to the maximum. */
+    /** Returns the state after one more failure: the delay doubles, up to the maximum. */
     Backoff next() {
         long nanos = Math.min(settings.retryMin().toNanos() << Math.min(failures, 20), settings.retryMax().toNanos());
         return new Backoff(settings, failures + 1, isFirst() ? Deadline.in(settings.engineLimit()) : hope,
                 Deadline.in(Duration.ofNanos(nanos)));
     }
 
-    /** Whether it is time for the next try. */
+    /** Returns true if the next attempt is due. */
     boolean isOver() {
         return pause.isOver();
     }
 
-    /** Whether to stop hoping that the engine comes back. */
+    /** Returns true if the engine has not recovered in time. */
     boolean lastsTooLong() {
         return !isFirst() && hope.isOver();
     }
 
-    /** Waits until the next try is due. */
+    /** Sleeps until the next attempt is due. */
     void sleep() throws InterruptedException {
         if (!pause.isOver()) {
             Thread.sleep(pause.left());

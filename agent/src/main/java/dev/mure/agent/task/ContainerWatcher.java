@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits for news of one container: while it runs with a virtual thread for its end, and another one for its health if it has a check;
- * when it has ended with one for its restart. Trouble with the engine is outlasted.
+ * Watches one container on virtual threads. While the container runs, one thread waits for its exit, and another for
+ * health changes if it has a health check. After the exit, one thread waits for an external restart. Engine failures
+ * are retried indefinitely.
  */
 final class ContainerWatcher implements AutoCloseable {
 
@@ -23,23 +24,23 @@ final class ContainerWatcher implements AutoCloseable {
     private final ContainerRuntime runtime;
     private final SupervisionSettings settings;
     private final News news;
-    /** Of a running container, where it can be seen: not if the engine is on another machine. */
+    /** The process of a running container; empty if it is not visible, as when the engine is on another host. */
     private final Optional<ProcessHandle> process;
     private final Thread end;
     private final Thread health;
     private final Thread restart;
-    /** Since when the process is known to have ended. */
+    /** The time at which the process was first found to have exited. */
     private OptionalLong goneNanos = OptionalLong.empty();
 
-    /** Takes the news, on the watch's threads; must not block. */
+    /** Receives container events on the watcher's threads. Must not block. */
     interface News {
 
-        /** The container does not run any more. Nothing comes after it. */
+        /** Called when the container has stopped running. No further events follow. */
         void ended(ContainerState end);
 
         void healthIs(ContainerHealth health);
 
-        /** The container had ended, and somebody started it again. Nothing comes after it. */
+        /** Called when an exited container was restarted externally. No further events follow. */
         void restarted();
     }
 
@@ -57,12 +58,10 @@ final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Begins to watch a running container.
+     * Starts watching a running container.
      *
-     * @param pid
-     *            of its process
-     * @param seen
-     *            its health as it is known
+     * @param pid the container's process id
+     * @param knownHealth the last known health
      */
     static ContainerWatcher ofRunning(ContainerRef container, long pid, ContainerHealth seen, ContainerRuntime runtime,
             SupervisionSettings settings, News news) {
@@ -75,7 +74,7 @@ final class ContainerWatcher implements AutoCloseable {
         return watch;
     }
 
-    /** Begins to watch a container that has ended. */
+    /** Starts watching an exited container. */
     static ContainerWatcher ofEnded(ContainerRef container, ContainerRuntime runtime, SupervisionSettings settings,
             News news) {
         ContainerWatcher watch = new ContainerWatcher(container, Optional.empty(), new ContainerHealth.None(), runtime, settings,
@@ -84,7 +83,7 @@ final class ContainerWatcher implements AutoCloseable {
         return watch;
     }
 
-    /** Ends the watching; at most the news that is being told still comes. Does not block. */
+    /** Stops watching. Only an event that is already being delivered may still arrive. Does not block. */
     @Override
     public void close() {
         end.interrupt();
@@ -103,7 +102,10 @@ final class ContainerWatcher implements AutoCloseable {
         }
     }
 
-    /** As long as its process lives nothing has to be replaced, however long the engine is away. */
+    /**
+     * Detects an exit while the engine is unreachable. As long as the process is alive the task need not be replaced,
+     * however long the outage.
+     */
     private Optional<ContainerState> endedWithoutEngine() {
         if (process.map(ProcessHandle::isAlive).orElse(true)) {
             goneNanos = OptionalLong.empty();
@@ -125,12 +127,12 @@ final class ContainerWatcher implements AutoCloseable {
                 Optional<ContainerHealth> next = outlast("health", () -> runtime.awaitHealth(container, before))
                         .flatMap(answer -> answer);
                 if (next.isEmpty()) {
-                    return; // Its end is the other thread's news.
+                    return; // The exit thread reports the exit.
                 }
                 known = next.get();
                 news.healthIs(known);
                 if (known instanceof ContainerHealth.None) {
-                    return; // It has begun with its work, and nobody checks it.
+                    return; // The container has finished starting and has no health check.
                 }
             }
         } catch (InterruptedException e) {
@@ -152,12 +154,14 @@ final class ContainerWatcher implements AutoCloseable {
         T call() throws ContainerRuntimeException, InterruptedException;
     }
 
-    /** The answer, however long the engine can't give it; empty when the container is gone. */
+    /** Retries the call until the engine responds. Returns empty if the container is gone. */
     private <T> Optional<T> outlast(String what, Wait<T> wait) throws InterruptedException {
         return outlast(what, wait, Optional::empty);
     }
 
-    /** @param otherwise an answer that does not need the engine, if there is one */
+    /**
+     * @param fallback supplies a result that does not need the engine, if there is one
+     */
     private <T> Optional<T> outlast(String what, Wait<T> wait, Supplier<Optional<T>> otherwise)
             throws InterruptedException {
         Backoff pause = Backoff.none(settings);

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Explains a program that the kernel could not execute. The engine reports only an exit code; the cause is in the container's output. */
+/**
+ * Explains why the kernel could not execute a task's program. The engine reports only an exit code; the cause is in the
+ * container's output.
+ */
 final class ExecFormatError {
 
     private static final String TEXT = "exec format error";
@@ -19,7 +22,7 @@ final class ExecFormatError {
 
     private ExecFormatError() {}
 
-    /** Only the last line counts: a program that went on after such an error failed for another reason. */
+    /** Checks only the last line: a program that continued after such an error failed for another reason. */
     static boolean isIn(List<String> output) {
         return !output.isEmpty() && output.getLast().toLowerCase(Locale.ROOT).contains(TEXT);
     }

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What other nodes of the cluster have on the machine of a new one. Managers say which of them are no more; no task starts before the containers
- * of these have ended, or two programs might write to one volume.
+ * Cleans up the containers that earlier nodes of the cluster left on the host of a new node. Managers report which of
+ * these nodes no longer exist. No task starts before their containers have stopped, because otherwise two processes
+ * might write to one volume.
  */
 public final class PredecessorContainers implements AutoCloseable {
 
@@ -34,10 +35,9 @@ public final class PredecessorContainers implements AutoCloseable {
     private volatile List<NeighbourContainer> doomed = List.of();
 
     /**
-     * Does not look yet.
+     * Creates the instance without scanning the host.
      *
-     * @param settled
-     *            whether that was done when the node joined
+     * @param cleanedUp true if the cleanup was already done when the node joined
      */
     PredecessorContainers(ContainerRuntime runtime, SupervisionSettings settings, boolean settled, Runnable onSettled) {
         this.runtime = runtime;
@@ -46,12 +46,12 @@ public final class PredecessorContainers implements AutoCloseable {
         this.onSettled = onSettled;
     }
 
-    /** Whether tasks may start. */
+    /** Returns true if the cleanup is done, so that tasks may start. */
     boolean areSettled() {
         return settled;
     }
 
-    /** Finds out what is there. */
+    /** Scans the host, once, for containers of other nodes. */
     void look(NodeScope ours) throws ContainerRuntimeException, InterruptedException {
         if (!settled && !known) {
             found = runtime.neighbours(ours);
@@ -60,7 +60,7 @@ public final class PredecessorContainers implements AutoCloseable {
         }
     }
 
-    /** What managers are asked about; none when they have answered. */
+    /** Returns the other nodes to report to the managers; empty once the cleanup is done. */
     public List<Neighbour> neighbours() {
         Map<String, List<NeighbourContainer>> byNode = settled
                 ? Map.of()
@@ -79,12 +79,12 @@ public final class PredecessorContainers implements AutoCloseable {
                 .map(name -> NeighbourVolume.newBuilder().setName(name).setUser(container.user()).build());
     }
 
-    /** The volumes of this machine, while there are neighbours to ask about. */
+    /** Returns the host's volumes, as long as there are other nodes to report. */
     public List<String> volumes() {
         return settled ? List.of() : volumes;
     }
 
-    /** The managers' answer. Does not block. */
+    /** Starts removing the containers of the nodes that the managers reported as gone. Does not block. */
     void settle(Collection<String> gone) {
         if (settled || !known || clearing.getState() != Thread.State.NEW) {
             return;
@@ -132,7 +132,7 @@ public final class PredecessorContainers implements AutoCloseable {
         onSettled.run();
     }
 
-    /** The next agent of the node asks again. */
+    /** Interrupts the cleanup; the node's next agent repeats it. */
     @Override
     public void close() {
         clearing.interrupt();

@@ -2,20 +2,20 @@ package dev.mure.agent.task;
 
 import dev.mure.v1.TaskState;
 
-/** Whether the cluster waits for a status. Each report costs it a commit. */
+/** The urgency of a status report. Each report costs the cluster a commit. */
 public enum ReportPriority {
-    /** Somebody can't go on before it is known. */
+    /** The cluster cannot proceed without this status. */
     AT_ONCE,
-    /** It only tells that work is being done, and is outdated soon: it goes with the next that is sent, or after a while. */
+    /** A progress status that is soon outdated. It is sent with the next report, or after the linger time. */
     LINGERS;
 
     /**
-     * Of a task that reached a state.
+     * Returns the priority for a task that has reached a state.
      *
-     * @param handsOver
-     *            whether this node starts another task in its place by itself, and the news that matters is of that one
-     * @param keepsData
-     *            whether it writes to a volume that outlives it: if the node is lost next, it must be known where that is
+     * @param hasSuccessor true if this node starts a replacement task by itself, so that the replacement's status is
+     *     the one that matters
+     * @param hasVolume true if the task writes to a volume that outlives it; the location of the data must be recorded
+     *     in case the node is lost
      */
     static ReportPriority of(TaskState state, boolean handsOver, boolean keepsData) {
         return switch (state) {

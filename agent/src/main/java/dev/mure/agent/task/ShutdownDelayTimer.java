@@ -3,7 +3,10 @@ package dev.mure.agent.task;
 import java.time.Duration;
 import java.util.OptionalLong;
 
-/** Measures how long a task's assignments said that it was in its shutdown delay. One thread notes at a time. */
+/**
+ * Measures how long a task's assignments marked it as being in its shutdown delay. Only one thread may update it at a
+ * time.
+ */
 final class ShutdownDelayTimer {
 
     private OptionalLong sinceNanos = OptionalLong.empty();
@@ -18,7 +21,7 @@ final class ShutdownDelayTimer {
         }
     }
 
-    /** Zero until the delay has ended. Any thread. */
+    /** Returns zero until the delay has ended. May be called from any thread. */
     Duration elapsed() {
         return elapsed;
     }

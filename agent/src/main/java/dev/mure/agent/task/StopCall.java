@@ -10,7 +10,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 
-/** A call of the runtime to stop a container, on a thread of its own: that it has ended may be known before the runtime answers. */
+/**
+ * An asynchronous call to stop a container. It runs on its own thread, because the container's exit may be observed
+ * before the runtime returns.
+ */
 final class StopCall {
 
     private final FutureTask<Boolean> call;
@@ -20,8 +23,9 @@ final class StopCall {
     }
 
     /**
-     * @param drain how long connections may go on that other nodes sent it up to now; empty if there are none
-     * @param onAnswer called on another thread; must not block
+     * @param drain the maximum time to wait for connections that were already routed to the task; empty if the task
+     *     receives none
+     * @param onDone called on another thread; must not block
      */
     static StopCall begin(String taskId, ContainerRuntime runtime, ContainerRef container,
             Optional<Supplier<Duration>> drain, Duration grace, Runnable onAnswer) {
@@ -49,12 +53,12 @@ final class StopCall {
         return call.isDone();
     }
 
-    /** Interrupts it. */
+    /** Interrupts the call. */
     void cancel() {
         boolean _ = call.cancel(true);
     }
 
-    /** Waits for the answer and throws the failure, if it is one. */
+    /** Waits for the call to finish and rethrows its failure, if any. */
     void requireSuccess() throws ContainerRuntimeException, InterruptedException {
         try {
             boolean _ = call.get();

@@ -3,17 +3,14 @@ package dev.mure.agent.task;
 import java.time.Duration;
 
 /**
- * Times of the supervision.
+ * The timeouts and delays of task supervision.
  *
- * @param retryMin
- *            first pause after a call that the runtime could not do; doubles up to {@code retryMax}
- * @param engineLimit
- *            how long a task that is to run waits for an engine that does not answer before it is given up, so that the
- *            cluster can try another node
- * @param engineAbsence
- *            how long a container whose process has ended waits for the engine to say so
- * @param defaultGrace
- *            between stop signal and kill where the spec says nothing
+ * @param minRetryDelay the delay after the first failed runtime call; doubles up to {@code maxRetryDelay}
+ * @param engineTimeout the time for which a task that is to run waits for an unresponsive engine before it fails, so
+ *     that the cluster can try another node
+ * @param exitConfirmationTimeout the time to wait for the engine to confirm the exit of a container whose process is
+ *     gone
+ * @param defaultGrace the time between the stop signal and the kill, unless the spec sets one
  */
 public record SupervisionSettings(Duration retryMin, Duration retryMax, Duration engineLimit, Duration engineAbsence,
         Duration defaultGrace) {

@@ -4,21 +4,21 @@ import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
 import java.util.Optional;
 
-/** What comes next for a task: first a status to report, if any, then something to do. */
+/** The next step for a task: an optional status to report, followed by an action. */
 record TaskAction(Optional<Report> report, Action action) {
 
-    /** Calls of the runtime. */
+    /** The runtime call to make. */
     enum Action {
         /** Nothing to do until something changes. */
         WAIT,
-        /** Find out what the runtime holds. */
+        /** Query the runtime for the task's container. */
         LOOK, PREPARE, START, STOP, REMOVE
     }
 
     /**
-     * A status, without the container's details.
+     * A task status without the container details.
      *
-     * @param ofRegistry whether the error is that the image's registry is busy or out of reach
+     * @param registryUnavailable true if the error is that the image's registry is busy or unreachable
      */
     record Report(TaskState state, String message, String error, FailureKind failure, boolean ofRegistry) {
 

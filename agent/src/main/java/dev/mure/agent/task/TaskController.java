@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is known of one task: the newest order, its container, how far it is. All of that changes here, under one lock. What comes from
- * outside only wakes the thread of its {@link TaskSupervisor}, which then looks at all; an order that makes pointless what that thread is
- * doing interrupts it. Thread-safe.
+ * Holds the state of one task under one lock: its latest assignment, its container and its observed state. External
+ * events only update this state and wake the thread of the {@link TaskSupervisor}, which then re-evaluates everything.
+ * An assignment that makes the current action obsolete interrupts that thread. Thread-safe.
  */
 final class TaskController {
 
@@ -50,19 +50,19 @@ final class TaskController {
     private Assignment assignment = Assignment.getDefaultInstance();
     private TaskState observed = TaskState.TASK_STATE_NEW;
     private ContainerState container;
-    /** Its state is that of the time when it was found. */
+    /** The container as the runtime last returned it; its state may be stale. */
     private Optional<ExistingContainer> made;
-    /** That it was to be started and was not there. Holds until it is to be started again. */
+    /** True if the container was missing when it was to be started. Reset by the next start attempt. */
     private boolean neverRan;
     private Optional<TaskFailure> fault = Optional.empty();
     private Optional<ContainerWatcher> watch = Optional.empty();
     private Action underWay = Action.WAIT;
-    /** Why the registry of its image gave nothing when it was last asked; empty if it did. */
+    /** The reason why the last request to the image's registry failed; empty if it succeeded. */
     private String registryTrouble = "";
     private boolean forgotten;
     private boolean closed;
 
-    // Written under lock, read without.
+    // Written under lock, read without it.
     private volatile boolean ended;
     private volatile boolean held;
     private volatile boolean done;
@@ -70,18 +70,16 @@ final class TaskController {
     private volatile String predecessor = "";
 
     /**
-     * Made idle; {@link #start} begins the supervision.
+     * Creates an idle controller; {@link #start} starts the supervision.
      *
-     * @param container
-     *            what is known of the task's container
-     * @param found
-     *            that container, if the runtime holds one
-     * @param mayStartAfter
-     *            whether a task may start after another one of this node, or after none if that is empty; must not block
-     * @param handsOver
-     *            whether a task of this node starts when that one has ended; must not block
-     * @param onEnd
-     *            called on the task's thread, without a lock, when the task has ended and again when it is done
+     * @param container the known state of the task's container
+     * @param found the container, if the runtime has one
+     * @param mayStartAfter tests whether a task may start, given the id of its predecessor on this node, or an empty
+     *     string if it has none; must not block
+     * @param hasSuccessor tests whether another task on this node starts when the given task has terminated; must not
+     *     block
+     * @param onEnd called on the task's thread, without the lock, when the task has terminated and again when it is
+     *     done
      */
     TaskController(String taskId, NodeScope scope, ContainerRuntime runtime, FileContentCache files, NetworkAccess networks,
             StatusSink statuses,
@@ -103,7 +101,7 @@ final class TaskController {
         return taskId;
     }
 
-    /** How long the task was seen in its shutdown delay. */
+    /** Returns how long the task was observed in its shutdown delay. */
     Duration shutdownDelay() {
         return shutdownDelay.elapsed();
     }
@@ -113,12 +111,11 @@ final class TaskController {
     }
 
     /**
-     * Takes the newest order and what the managers know. Does not block.
+     * Applies the latest assignment, including the observed state that the managers have. Does not block.
      *
-     * @param begins
-     *            whether a session begins with it: managers that know less than they were told then have lost it, as after a restore from
-     *            a backup, and are told again
-     * @return false when the supervision is over: the task needs a new one
+     * @param initial true if the assignment is part of a session's initial list. If the managers then have an earlier
+     *     state than was reported, they have lost it, for example in a restore from a backup, and the status is resent
+     * @return false if the supervision has ended, so that the task needs a new controller
      */
     boolean deliver(Assignment newest, boolean begins) {
         lock.lock();
@@ -132,7 +129,7 @@ final class TaskController {
             shutdownDelay.note(newest.getShutdownDelayed(), System.nanoTime());
             assignment = newest;
             if (newLogin && underWay == Action.PREPARE && !registryTrouble.isEmpty()) {
-                supervisor.interrupt(); // It may be given more than the one before.
+                supervisor.interrupt(); // Retry the pull: the new login may have more permissions.
             }
             predecessor = newest.getDesired().getStartAfterStopOf();
             forgotten = false;
@@ -148,7 +145,7 @@ final class TaskController {
         return true;
     }
 
-    /** Stops the task as if it were ordered. Does not block. */
+    /** Stops the task as if its desired state were SHUTDOWN. Does not block. */
     void shutDown() {
         Assignment present = assignment();
         boolean _ = deliver(present.toBuilder()
@@ -157,7 +154,10 @@ final class TaskController {
                 .build(), false);
     }
 
-    /** The cluster's state no longer holds the task: its container goes, and nothing is reported. Does not block. */
+    /**
+     * Marks the task as deleted from the cluster state: its container is removed, and no status is reported. Does not
+     * block.
+     */
     void forget() {
         lock.lock();
         try {
@@ -169,7 +169,10 @@ final class TaskController {
         wake();
     }
 
-    /** The cluster did not name the task. Without a container there is nothing that could get lost. Does not block. */
+    /**
+     * Handles a task that the managers did not list: marks it as deleted only if it has no container, because then
+     * nothing can be lost. Does not block.
+     */
     void forgetIfAbsent() {
         lock.lock();
         try {
@@ -186,12 +189,12 @@ final class TaskController {
         }
     }
 
-    /** Something that this task may wait for has happened. Takes no lock. */
+    /** Wakes the supervisor after an event that the task may be waiting for. Takes no lock. */
     void wake() {
         news.release();
     }
 
-    /** Ends the supervision; the container goes on as it is. Does not block. */
+    /** Stops the supervision and leaves the container as it is. Does not block. */
     void close() {
         lock.lock();
         try {
@@ -203,47 +206,47 @@ final class TaskController {
         supervisor.interrupt();
     }
 
-    /** Whether the task has ended and has no running container. */
+    /** Returns true if the task is in a terminal state and has no running container. */
     boolean hasEnded() {
         return ended;
     }
 
-    /** Whether the runtime holds, or may hold, a container for it. */
+    /** Returns true if the runtime has, or may have, a container for the task. */
     boolean isHeld() {
         return held;
     }
 
-    /** Whether nothing is left of a task that the cluster's state no longer holds. */
+    /** Returns true if the task was deleted from the cluster state and its container is gone. */
     boolean isDone() {
         return done;
     }
 
-    /** The task that has to end before this one starts; empty if none. */
+    /** Returns the id of the task that must terminate before this one starts; empty if there is none. */
     String predecessor() {
         return predecessor;
     }
 
-    // --- For the supervisor's thread
+    // --- Called by the supervisor thread
 
-    /** Waits until something has happened since the last call of {@link #next}. */
+    /** Blocks until an event has occurred since the last call of {@link #next}. */
     void awaitNews() throws InterruptedException {
         news.acquire();
     }
 
-    /** The same for a while; returns whether something has happened. */
+    /** Waits for an event, and returns false on timeout. */
     boolean awaitNews(Duration limit) throws InterruptedException {
         return news.tryAcquire(limit.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /** Whether another state is wanted than at the last {@link #begin}. */
+    /** Returns true if the desired state has changed since the last {@link #beginAction}. */
     boolean hasNewOrder() {
         return newOrder;
     }
 
     /**
-     * Looks at all that is known, reports what follows from it, and says what to do.
+     * Evaluates the current state, reports the resulting status, and returns the next action.
      *
-     * @throws InterruptedException if the supervision was ended
+     * @throws InterruptedException if the controller was closed
      */
     Action next() throws InterruptedException {
         news.drainPermits();
@@ -290,7 +293,10 @@ final class TaskController {
         return container instanceof ContainerState.Running || container instanceof ContainerState.Unknown;
     }
 
-    /** Refuses what an order made pointless since it was decided; from now on such an order interrupts the thread. */
+    /**
+     * Marks an action as in progress, or throws if it has become obsolete since it was chosen. From now on an
+     * assignment that makes it obsolete interrupts the thread.
+     */
     void begin(Action action) throws InterruptedException {
         lock.lock();
         try {
@@ -300,7 +306,7 @@ final class TaskController {
             }
             underWay = action;
             if (action == Action.PREPARE || action == Action.START) {
-                container = new ContainerState.Unknown(); // If we never hear how it went, we have to look.
+                container = new ContainerState.Unknown(); // If the call's result never arrives, query the runtime.
                 held = true;
             }
             neverRan &= action != Action.START;
@@ -309,7 +315,10 @@ final class TaskController {
         }
     }
 
-    /** Reports why the preparation that is under way does not get on; with an empty line, that it does. Does not block. */
+    /**
+     * Reports why the current preparation is waiting for the registry; an empty string reports that it is progressing.
+     * Does not block.
+     */
     void waitsForRegistry(String why) {
         lock.lock();
         try {
@@ -325,18 +334,18 @@ final class TaskController {
         }
     }
 
-    /** What was begun is over; no order interrupts the thread any more. */
+    /** Marks the current action as finished, so that assignments no longer interrupt the thread. */
     void end() {
         lock.lock();
         try {
             underWay = Action.WAIT;
-            Thread.interrupted(); // Meant for what is over now.
+            Thread.interrupted(); // Clear an interrupt aimed at the finished action.
         } finally {
             lock.unlock();
         }
     }
 
-    /** The runtime says what it holds for the task. */
+    /** Records the container that the runtime returned for the task. */
     void found(Optional<ExistingContainer> now) {
         lock.lock();
         try {
@@ -351,7 +360,7 @@ final class TaskController {
         }
     }
 
-    /** News of the container got lost: it has to be looked for. */
+    /** Marks the container's state as unknown after a lost event, so that the runtime is queried again. */
     void loseTrack() {
         lock.lock();
         try {
@@ -362,10 +371,9 @@ final class TaskController {
     }
 
     /**
-     * The runtime could not do what was begun.
+     * Handles the failure of a runtime call.
      *
-     * @param tooLong
-     *            whether it is time to stop hoping that the engine comes back
+     * @param retriesExhausted true if the engine has not recovered in time
      */
     void failed(Action action, ContainerRuntimeException failure, boolean tooLong) {
         lock.lock();
@@ -398,7 +406,7 @@ final class TaskController {
                     }
                 }
                 case STOP, REMOVE, WAIT -> {
-                    // An order to end is never given up.
+                    // Stopping and removing are retried indefinitely.
                 }
             }
         } finally {
@@ -406,7 +414,10 @@ final class TaskController {
         }
     }
 
-    /** The container as an earlier agent reported it, if its process still lives. Its health is anybody's guess until the engine answers. */
+    /**
+     * Returns the container as an earlier agent reported it, if its process is still alive. Its health is unknown until
+     * the engine responds.
+     */
     private Optional<ExistingContainer> asReported() {
         ContainerStatus reported = assignment.getContainer();
         ContainerRef ref = new ContainerRef(taskId, reported.getId());
@@ -419,7 +430,7 @@ final class TaskController {
                         : Optional.empty();
     }
 
-    /** The newest order; an empty one before the first. */
+    /** Returns the latest assignment; the default instance before the first one. */
     Assignment assignment() {
         lock.lock();
         try {
@@ -429,7 +440,7 @@ final class TaskController {
         }
     }
 
-    /** Whether the container runs, as far as is known. */
+    /** Returns true if the container was last known to be running. */
     boolean runs() {
         lock.lock();
         try {
@@ -439,7 +450,7 @@ final class TaskController {
         }
     }
 
-    /** The container that the runtime holds for the task. */
+    /** Returns the task's container, which must exist. */
     ContainerRef container() {
         lock.lock();
         try {
@@ -450,7 +461,7 @@ final class TaskController {
         }
     }
 
-    /** Its running container, if its service has that port published for the protocol. */
+    /** Returns the task's container if it is running and its service publishes the target port for the protocol. */
     Optional<ContainerRef> serving(PortConfig.Protocol protocol, int port) {
         lock.lock();
         try {
@@ -464,7 +475,7 @@ final class TaskController {
         }
     }
 
-    /** Its container, while that runs. */
+    /** Returns the task's container if it is running. */
     Optional<ContainerRef> running() {
         lock.lock();
         try {
@@ -478,7 +489,7 @@ final class TaskController {
         return protocol == PortConfig.Protocol.UDP;
     }
 
-    // --- For the threads of the container's watch
+    // --- Container watching
 
     private void watchIfRunning() {
         if (container instanceof ContainerState.Running(long pid) && watch.isEmpty() && made.isPresent()) {
@@ -488,7 +499,10 @@ final class TaskController {
         }
     }
 
-    /** Only when the end is reported: then it stands, whatever becomes of the container. */
+    /**
+     * Watches for a restart only once the terminal state is reported: that state is final, whatever happens to the
+     * container.
+     */
     private void watchIfEnded() {
         boolean hasRun = container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
         if (ended && hasRun && watch.isEmpty() && made.isPresent()) {

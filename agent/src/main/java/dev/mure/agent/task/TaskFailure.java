@@ -4,10 +4,9 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.FailureKind;
 
 /**
- * Why a task can't run, and who is to blame.
+ * The reason why a task cannot run, and the category of the cause.
  *
- * @param ofRegistry
- *            whether it is only that its image's registry is busy or out of reach
+ * @param registryUnavailable true if the only problem is that the image's registry is busy or unreachable
  */
 record TaskFailure(String error, FailureKind kind, boolean ofRegistry) {
 

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All tasks of this node: those that the cluster assigned to it and those whose containers were found. */
+/** Tracks all tasks of this node: the assigned tasks and the tasks whose containers were adopted. */
 public final class TaskRegistry implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskRegistry.class);
@@ -36,27 +36,25 @@ public final class TaskRegistry implements AutoCloseable {
     private final VolumeRemover volumes;
     private final PredecessorContainers formerNodes;
 
-    // Written by the session's thread before the first assignment.
+    // Written by the session thread before the first assignment.
     private volatile Optional<NodeScope> scope = Optional.empty();
     private volatile boolean adopted;
-    /** The list with which a session begins goes on with the next message. */
+    /** True if the session's initial list of assignments continues in the next message. */
     private volatile boolean beginning;
-    /** The tasks that this list has named so far. Only the session's thread. */
+    /** The task ids in that list so far. Accessed only by the session thread. */
     private final Set<String> named = new HashSet<>();
 
-    /** That of a node which has been here before. */
+    /** Creates a registry for a node that has no predecessor containers to clean up. */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks, StatusSink statuses,
             SupervisionSettings settings) {
         this(nodeId, runtime, networks, statuses, settings, true, () -> {});
     }
 
     /**
-     * Makes an empty one.
+     * Creates an empty registry.
      *
-     * @param settled
-     *            whether nothing is left on the machine that nodes before this one had there
-     * @param onSettled
-     *            called when that is so
+     * @param cleanedUp true if the containers of predecessor nodes on this host are already cleaned up
+     * @param onCleanedUp called when that cleanup is done
      */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks, StatusSink statuses,
             SupervisionSettings settings, boolean settled, Runnable onSettled) {
@@ -74,8 +72,8 @@ public final class TaskRegistry implements AutoCloseable {
     }
 
     /**
-     * Takes over the containers that an earlier agent of this node left in that cluster. To be called before {@link #apply}, and
-     * again until it succeeds: meanwhile each task is looked for when its order comes.
+     * Adopts the containers that an earlier agent of this node left in the cluster. Call it before {@link #apply}, and
+     * retry until it succeeds; until then each task queries the runtime for its container when its assignment arrives.
      */
     public void adopt(String clusterId) throws ContainerRuntimeException, InterruptedException {
         if (adopted) {
@@ -95,17 +93,17 @@ public final class TaskRegistry implements AutoCloseable {
         }
     }
 
-    /** What else of the cluster is on this machine. */
+    /** Returns the containers that other nodes of the cluster have on this host. */
     public PredecessorContainers formerNodes() {
         return formerNodes;
     }
 
-    /** Whether all containers of this node are known. */
+    /** Returns true if all containers of this node have been adopted. */
     public boolean isAdopted() {
         return adopted;
     }
 
-    /** The tasks of which the runtime holds a container, ended ones included. */
+    /** Returns the ids of the tasks that have a container, including exited ones. */
     public List<String> heldTaskIds() {
         return tasks.values().stream()
                 .filter(TaskController::isHeld)
@@ -114,15 +112,16 @@ public final class TaskRegistry implements AutoCloseable {
                 .toList();
     }
 
-    /** Takes what changed for this node. A task that is not named is left as it is. Does not block. */
+    /** Applies the changed assignments of this node. Tasks that are not listed are unchanged. Does not block. */
     public void apply(Assignments assignments) {
         files.take(assignments);
         if (assignments.getComplete()) {
-            named.clear(); // Of a list that broke off.
+            named.clear(); // Discard the ids of an interrupted list.
         }
-        // With the first message of a session.
+        // The former node ids arrive with the first message of a session.
         formerNodes.settle(assignments.getFormerNodeIdsList());
-        // All are known before the first order is given: a task may have to wait for another one of the same message.
+        // Register all tasks before delivering any assignment, because a task may have to wait for another one in the
+        // same message.
         for (Assignment changed : assignments.getChangedList()) {
             named.add(changed.getTaskId());
             taskOf(changed.getTaskId());
@@ -147,17 +146,23 @@ public final class TaskRegistry implements AutoCloseable {
         }
     }
 
-    /** The running container of a task of this node whose service has that port of it published for the protocol. Does not block. */
+    /**
+     * Returns a task's container if it is running and its service publishes the target port for the protocol. Does not
+     * block.
+     */
     public Optional<ContainerRef> serving(String taskId, PortConfig.Protocol protocol, int port) {
         return Optional.ofNullable(tasks.get(taskId)).flatMap(task -> task.serving(protocol, port));
     }
 
-    /** The containers that run. Does not block. */
+    /** Returns the running containers. Does not block. */
     public List<ContainerRef> running() {
         return tasks.values().stream().map(TaskController::running).flatMap(Optional::stream).toList();
     }
 
-    /** The tasks of this node that have addresses in networks, those included that only start. Does not block. */
+    /**
+     * Returns the assignments of the tasks that have addresses in networks, including tasks that are still starting.
+     * Does not block.
+     */
     public List<Assignment> inNetworks() {
         return tasks.values().stream()
                 .filter(task -> !task.hasEnded())
@@ -166,7 +171,10 @@ public final class TaskRegistry implements AutoCloseable {
                 .toList();
     }
 
-    /** The ports of this node that its container engine has for tasks, or is about to take, for TCP or UDP. Does not block. */
+    /**
+     * Returns the host ports that the container engine has bound, or is about to bind, for tasks with the given
+     * protocol. Does not block.
+     */
     public Set<Integer> portsOfEngine(PortConfig.Protocol protocol) {
         return tasks.values().stream()
                 .filter(task -> !task.hasEnded())
@@ -178,22 +186,25 @@ public final class TaskRegistry implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether nothing runs here any more. */
+    /** Returns true if all tasks have terminated. */
     public boolean allEnded() {
         return tasks.values().stream().allMatch(TaskController::hasEnded);
     }
 
-    /** Stops all tasks without an order: this node leaves, and nobody can give any. Does not block. */
+    /**
+     * Stops all tasks without waiting for assignments, because the node is leaving and no manager can send any. Does
+     * not block.
+     */
     public void shutDown() {
         tasks.values().forEach(TaskController::shutDown);
     }
 
-    /** Has all containers removed: this node has left. Does not block. */
+    /** Removes all containers after the node has left the cluster. Does not block. */
     public void forgetAll() {
         tasks.values().forEach(TaskController::forget);
     }
 
-    /** Ends the supervision of all tasks; their containers go on. */
+    /** Stops supervising all tasks; their containers keep running. */
     @Override
     public void close() {
         tasks.values().forEach(TaskController::close);
@@ -229,7 +240,9 @@ public final class TaskRegistry implements AutoCloseable {
         return formerNodes.areSettled() && hasEnded(taskId);
     }
 
-    /** A task that is not here has no container either: it was removed, or never came this far. */
+    /**
+     * An unknown task counts as terminated, because it has no container: it was removed, or never reached this node.
+     */
     private boolean hasEnded(String taskId) {
         TaskController task = tasks.get(taskId);
         return task == null || task.hasEnded();

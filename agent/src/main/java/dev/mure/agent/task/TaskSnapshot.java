@@ -6,20 +6,14 @@ import dev.mure.v1.TaskState;
 import java.util.Optional;
 
 /**
- * What is known of one task at one moment: all that {@link TaskStateMachine} decides from.
+ * The state of one task at one moment: the complete input of {@link TaskStateMachine}.
  *
- * @param desired
- *            the last order; {@code TASK_STATE_NEW} while there is none
- * @param observed
- *            the furthest state that was reported or that the managers know
- * @param neverRan
- *            the container that is gone was not there any more when it was to be started
- * @param health
- *            the container's; kept when it has ended
- * @param mayStart
- *            no other task has to end first
- * @param fault
- *            why preparing or starting failed for good
+ * @param desired the latest desired state; {@code TASK_STATE_NEW} before the first assignment
+ * @param observed the most advanced state that was reported or that the managers have
+ * @param neverRan true if the container was already missing when it was to be started
+ * @param health the container's health; retained after its exit
+ * @param mayStart true if no other task has to terminate first
+ * @param failure the reason why preparing or starting failed permanently
  */
 record TaskSnapshot(TaskState desired, TaskState observed, ContainerState container, boolean neverRan,
         ContainerHealth health, boolean mayStart, Optional<TaskFailure> fault) {

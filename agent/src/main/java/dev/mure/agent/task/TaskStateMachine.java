@@ -8,13 +8,13 @@ import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
 
 /**
- * Decides what comes next for a task. Pure and level-triggered: the same facts always give the same step, however they came
- * about, so that a restarted agent goes on where the last one was killed.
+ * Decides the next step for a task. Pure and level-triggered: the same snapshot always yields the same step, regardless
+ * of history, so that a restarted agent resumes where the previous one was killed.
  *
- * <p>Rules that hold everywhere: without an order nothing is done; a task that has ended is never started; a container is stopped only on
- * SHUTDOWN or REMOVE, because it is unhealthy, or because it runs after its task's end; it is removed only on REMOVE. As in Swarm, a task
- * with a health check is RUNNING only when it is healthy, and one that is unhealthy fails once it has been stopped: as long as its
- * container runs, nobody may take its place.
+ * <p>Invariants: nothing is done without an assignment; a task in a terminal state is never started; a container is
+ * stopped only on SHUTDOWN or REMOVE, if it is unhealthy, or if it runs after its task has terminated; it is removed
+ * only on REMOVE. As in Swarm, a task with a health check is RUNNING only when it is healthy. An unhealthy task fails
+ * only after it has been stopped, because no replacement may start while its container runs.
  */
 final class TaskStateMachine {
 
@@ -27,7 +27,7 @@ final class TaskStateMachine {
         return TaskStateOrder.stops(facts.desired()) ? towardsEnd(facts) : towardsRunning(facts);
     }
 
-    /** Whether an order makes an action pointless that is under way, so that it should be broken off. */
+    /** Returns true if the desired state makes the action in progress obsolete, so that it should be aborted. */
     static boolean abandons(TaskState desired, Action underWay) {
         return underWay == Action.PREPARE && TaskStateOrder.stops(desired);
     }
@@ -69,10 +69,12 @@ final class TaskStateMachine {
         };
     }
 
-    /** A container that somebody started again is a copy that nobody knows of. */
+    /**
+     * Stops a container that was restarted externally, because it would be a replica that the cluster does not track.
+     */
     private static Action afterEnd(TaskSnapshot facts) {
         if (facts.observed() == TaskState.TASK_STATE_ORPHANED) {
-            return Action.WAIT; // Managers lost sight of it, and will say what is to become of it.
+            return Action.WAIT; // The managers lost track of the task and will decide what happens to it.
         }
         return switch (facts.container()) {
             case ContainerState.Unknown _ -> Action.LOOK;
@@ -82,7 +84,10 @@ final class TaskStateMachine {
         };
     }
 
-    /** Who tidies up an engine also takes away what waits for its start. */
+    /**
+     * Prepares a task again if its container never ran: pruning an engine also removes containers that are waiting to
+     * start.
+     */
     private static TaskAction absent(TaskSnapshot facts) {
         return TaskStateOrder.atLeast(facts.observed(), TaskState.TASK_STATE_STARTING) && !facts.neverRan()
                 ? removed()
@@ -91,7 +96,7 @@ final class TaskStateMachine {
 
     private static TaskAction created(TaskSnapshot facts) {
         if (facts.observed() == TaskState.TASK_STATE_RUNNING) {
-            return removed(); // What ran is not this container, which never did.
+            return removed(); // This container never ran, so the one that did is gone.
         }
         return TaskStateOrder.atLeast(facts.desired(), TaskState.TASK_STATE_RUNNING) && facts.mayStart()
                 ? advance(facts.observed(), TaskState.TASK_STATE_STARTING, "starting", Action.START)

@@ -2,17 +2,17 @@ package dev.mure.agent.task;
 
 import dev.mure.v1.TaskState;
 
-/** The order of the scale on which tasks move. */
+/** Compares task states, which only advance along one scale. */
 final class TaskStateOrder {
 
     private TaskStateOrder() {}
 
-    /** Above RUNNING: such a task is never started again. */
+    /** Returns true for states above RUNNING. Such a task is never started again. */
     static boolean ended(TaskState state) {
         return atLeast(state, TaskState.TASK_STATE_COMPLETE);
     }
 
-    /** An order to stop. */
+    /** Returns true if the desired state requires the task to stop. */
     static boolean stops(TaskState desired) {
         return atLeast(desired, TaskState.TASK_STATE_SHUTDOWN);
     }
@@ -29,7 +29,7 @@ final class TaskStateOrder {
         return before(one, other) ? other : one;
     }
 
-    /** A state of a later version counts as unset: no order, nothing seen. */
+    /** A state from a newer version ranks as unset: no desired state, and nothing observed. */
     private static int rank(TaskState state) {
         return state == TaskState.UNRECOGNIZED ? 0 : state.getNumber();
     }

@@ -18,17 +18,17 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the managers are told of one task. Used under the task's lock, except {@link #completeFailure}. */
+/** Builds and reports the statuses of one task. Call it under the task's lock, except {@link #flushPendingFailure}. */
 final class TaskStatusReporter {
 
     private static final Logger log = LoggerFactory.getLogger(TaskStatusReporter.class);
 
-    /** Longer error texts are cut: they are replicated to every manager. */
+    /** Longer error messages are truncated, because they are replicated to every manager. */
     private static final int MAX_ERROR_CHARS = 1_000;
-    /** How long the status of a failed task may wait for its last lines. */
+    /** The maximum time for which the status of a failed task waits for the last output lines. */
     private static final Duration OUTPUT_LIMIT = Duration.ofSeconds(1);
 
-    /** A failure that waits for the last lines of its container. */
+    /** A failure status that is waiting for the last output lines of its container. */
     private record Failure(TaskStatus status, ContainerRef container) {}
 
     private final String taskId;
@@ -36,10 +36,13 @@ final class TaskStatusReporter {
     private final StatusSink statuses;
     private final Predicate<String> handsOver;
     private Optional<TaskStatus> newest = Optional.empty();
-    /** Only the task's thread. */
+    /** Accessed only by the task's thread. */
     private Optional<Failure> incomplete = Optional.empty();
 
-    /** @param handsOver whether a task of this node starts when that one has ended; must not block */
+    /**
+     * @param hasSuccessor tests whether another task on this node starts when the given task has terminated; must not
+     *     block
+     */
     TaskStatusReporter(String taskId, ContainerRuntime runtime, StatusSink statuses, Predicate<String> handsOver) {
         this.taskId = taskId;
         this.runtime = runtime;
@@ -47,7 +50,10 @@ final class TaskStatusReporter {
         this.handsOver = handsOver;
     }
 
-    /** Reports where the task is now. If its container has failed that waits for {@link #completeFailure}. */
+    /**
+     * Reports the task's current status. The failure of a container that ran is deferred until
+     * {@link #flushPendingFailure}.
+     */
     void report(Report report, ContainerState state, Optional<ExistingContainer> container, boolean keepsData) {
         TaskStatus.Builder status = TaskStatus.newBuilder()
                 .setState(report.state())
@@ -66,9 +72,9 @@ final class TaskStatusReporter {
     }
 
     /**
-     * Reports once more what managers have lost.
+     * Resends the last status, which the managers have lost.
      *
-     * @param reached how far the task is, if only an earlier agent has reported it
+     * @param observed the state to report if only an earlier agent has reported a status
      */
     void repeat(TaskState reached) {
         statuses.report(taskId, newest.orElseGet(
@@ -77,8 +83,8 @@ final class TaskStatusReporter {
     }
 
     /**
-     * Reports a failure that waits for its last lines. On the task's thread, not under its lock, and after the end was announced: whoever
-     * waits to start has no use for the output.
+     * Reports a pending failure with the container's last output lines. Call it on the task's thread, without the lock,
+     * and after the termination was announced, because a successor that waits to start does not need the output.
      */
     void completeFailure() throws InterruptedException {
         if (incomplete.isPresent()) {
@@ -102,7 +108,7 @@ final class TaskStatusReporter {
         }
     }
 
-    /** An error text as long as it may be. */
+    /** Truncates an error message to the maximum length. */
     static String cut(String error) {
         return OutputSanitizer.cut(error, MAX_ERROR_CHARS);
     }
@@ -120,7 +126,7 @@ final class TaskStatusReporter {
             case ContainerState.Exited(int code, _) -> status.setStarted(true).setExitCode(code);
             case ContainerState.Lost _ -> status.setStarted(true);
             case ContainerState.Unknown _,ContainerState.Absent _,ContainerState.Created _ -> {
-                // Nothing more to tell.
+                // No further details.
             }
         }
         return status.build();

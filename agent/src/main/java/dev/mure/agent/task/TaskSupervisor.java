@@ -21,12 +21,18 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps one task where it is wanted: asks again and again what comes next, and has the runtime do it. Runs on the task's thread. */
+/**
+ * The reconcile loop of one task: repeatedly gets the next action from the controller and has the runtime execute it.
+ * Runs on the task's thread.
+ */
 final class TaskSupervisor implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskSupervisor.class);
 
-    /** From the end of a stop to the news of the container's end; when it takes longer, the news got lost. */
+    /**
+     * The maximum time from a completed stop call to the container's exit event. After that the event is considered
+     * lost.
+     */
     private static final Duration NEWS_LIMIT = Duration.ofSeconds(5);
 
     private final TaskController task;
@@ -40,7 +46,9 @@ final class TaskSupervisor implements Runnable {
     private Backoff trouble;
     private boolean announced;
 
-    /** @param onEnd called when the task has ended and again when it is done */
+    /**
+     * @param onEnd called when the task has terminated and again when it is done
+     */
     TaskSupervisor(TaskController task, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
             NetworkAccess networks, TaskStatusReporter reports,
             SupervisionSettings settings, Consumer<TaskController> onEnd) {
@@ -102,13 +110,13 @@ final class TaskSupervisor implements Runnable {
                 }
                 case WAIT -> throw new IllegalStateException("nothing to do");
             }
-            if (action != Action.LOOK) { // It only tells what to try next.
+            if (action != Action.LOOK) { // LOOK only determines the next action, so it is not progress.
                 trouble = Backoff.none(settings);
             }
         } catch (ContainerRuntimeException e) {
             failed(action, e);
         } catch (InterruptedException e) {
-            // An order made it pointless, or the agent ends: the next turn tells which.
+            // Either an assignment made the action obsolete, or the agent is stopping; the next iteration handles both.
             log.debug("Task {}: {} broken off", task.taskId(), action);
         } finally {
             task.end();
@@ -136,7 +144,7 @@ final class TaskSupervisor implements Runnable {
         }
     }
 
-    /** Over when the end is known, which may be before the runtime answers. */
+    /** Returns once the container's exit is observed, which may be before the runtime's call returns. */
     private void stop() throws ContainerRuntimeException, InterruptedException {
         Assignment order = task.assignment();
         boolean serves = order.getEndpointPortsCount() > 0 || order.getAddressesCount() > 0;
@@ -187,7 +195,10 @@ final class TaskSupervisor implements Runnable {
                 : order.getTaskName();
     }
 
-    /** Another one holds at once. Who stops because it is unhealthy has none. The shutdown delay counts towards it. */
+    /**
+     * Evaluated repeatedly, so that a changed drain period applies immediately. A task that is stopped for being
+     * unhealthy is not drained. The shutdown delay counts towards the period.
+     */
     private Duration drainPeriod() {
         Assignment order = task.assignment();
         return order.getDesired().getState() == TaskState.TASK_STATE_RUNNING

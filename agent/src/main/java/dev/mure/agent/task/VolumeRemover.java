@@ -8,7 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Deletes volumes that the cluster gave up, each until it is done: the containers of old tasks may have to go first. */
+/**
+ * Deletes the volumes that the cluster has released, retrying each until it succeeds: the containers of old tasks may
+ * have to be removed first.
+ */
 final class VolumeRemover implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(VolumeRemover.class);
@@ -24,7 +27,7 @@ final class VolumeRemover implements AutoCloseable {
         this.settings = settings;
     }
 
-    /** Begins unless it was begun already. Does not block. */
+    /** Starts deleting a volume, unless that is already in progress. Does not block. */
     void begin(String name) {
         Thread _ = underWay.computeIfAbsent(name,
                 volume -> Thread.ofVirtual().name("delete-volume-" + volume).start(() -> delete(volume)));
@@ -53,7 +56,7 @@ final class VolumeRemover implements AutoCloseable {
         }
     }
 
-    /** Why it is still there; empty when it is gone. */
+    /** Returns the error message; empty if the volume is gone. */
     private String tryToDelete(String name) throws InterruptedException {
         try {
             runtime.deleteVolume(name);
@@ -65,7 +68,7 @@ final class VolumeRemover implements AutoCloseable {
         }
     }
 
-    /** Ends all; the next session orders anew what is left. */
+    /** Cancels all deletions; the next session requests the remaining ones again. */
     @Override
     public void close() {
         underWay.values().forEach(Thread::interrupt);

@@ -47,18 +47,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The published ports of this node, and its door for other agents. What it was told last holds while no manager is there. */
+/**
+ * Serves this node's published ports and its tunnel server for other agents. The last received routes stay in effect
+ * while no manager is reachable.
+ */
 public final class IngressProxy implements RouteListener, PortLocator, AutoCloseable {
 
-    /** A machine that does not know its own managers' names opens its door later. */
+    /**
+     * The maximum startup wait for the tunnel server. A host that cannot resolve its managers' names opens it later.
+     */
     private static final Duration DOOR_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration TIDYING = Duration.ofSeconds(5);
 
-    /** Nothing blocks them: more than there are processors would only cost changes from one to the other. */
+    /** One thread per processor: the loops never block, so more threads would only add context switches. */
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(NettyRuntime.availableProcessors(),
             new DefaultThreadFactory("traffic", true), NioIoHandler.newFactory());
-    /** Those of ports whose programs see who calls; they have threads once there is one. */
+    /** The event loops for ports that preserve client addresses. Their threads start with the first such port. */
     private final Optional<EventLoopGroup> seenCallers;
     private final LoadBalancer signpost;
     private final LocalTaskDialer tasks;
@@ -69,12 +74,11 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     private final FlowLimiter flows;
 
     /**
-     * Does nothing yet.
+     * Creates the proxy without opening any port.
      *
-     * @param managers
-     *            their addresses as far as they are known
-     * @param answers
-     *            whether the kernel brings what tasks answer to clients from whose addresses they were called
+     * @param managers supplies the known manager addresses
+     * @param returnPath the kernel rules that route the tasks' replies back to the agent when it connects from a
+     *     client's address
      */
     public IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer tasks, TunnelOptions said, Supplier<List<String>> managers,
             TransparentReturnPath answers) {
@@ -107,7 +111,10 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
         });
     }
 
-    /** A port of a task's own node comes first: a service may change from one kind to the other, and back. */
+    /**
+     * A host-mode port of a local task takes precedence, because a service may switch between host and ingress mode in
+     * either direction.
+     */
     private Set<PublishedPort> wanted() {
         Set<PublishedPort> wanted = new HashSet<>(signpost.table().ports().keySet());
         wanted.removeAll(leftToEngine());
@@ -122,41 +129,41 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
                 .toList();
     }
 
-    /** Lets go of the ports that the node's container engine is to take for a task. Blocks for a moment. */
+    /** Releases the ports that the container engine is about to bind for a task. Blocks briefly. */
     public void makeWay() throws InterruptedException {
         if (!leftToEngine().isEmpty()) {
             listeners.lookNow();
         }
     }
 
-    /** Opens the door. Published ports follow with the first routes. */
+    /** Starts the tunnel server. Published ports are opened when the first routes arrive. */
     public void start() throws InterruptedException {
         keeper.start(DOOR_TIMEOUT);
         listeners.start();
         var _ = loops.scheduleAtFixedRate(flows::tidy, TIDYING.toMillis(), TIDYING.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** On which it takes connections from other agents. */
+    /** Returns the port of the tunnel server. */
     public int port() {
         return keeper.port();
     }
 
-    /** HOST:PORT at which it takes connections for its tasks from other agents; empty if it can't. */
+    /** Returns the advertised HOST:PORT of the tunnel server; empty if it is not listening. */
     public String address() {
         return keeper.address();
     }
 
-    /** Whether tasks can be called from the addresses of clients. */
+    /** Returns true if this host supports connecting to tasks from the clients' addresses. */
     public boolean canBorrowAddresses() {
         return seenCallers.isPresent();
     }
 
-    /** Published ports that don't answer here. */
+    /** Returns the published ports that could not be opened on this node. */
     public List<ClosedPort> closedPorts() {
         return listeners.closed();
     }
 
-    /** Addresses and interfaces that published ports are bound to and that this machine does not have. */
+    /** Returns the bind addresses and interfaces of published ports that this host does not have. */
     public List<String> missingPortAddresses() {
         return listeners.missingAddresses();
     }
@@ -178,29 +185,29 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
         return taken;
     }
 
-    /** Takes no more connections to published ports. */
+    /** Stops accepting connections on published ports. */
     public void closePorts() throws InterruptedException {
         listeners.finish();
     }
 
-    /** Takes none of other agents either. What it passes on by then goes on by itself until this is closed. */
+    /** Stops accepting connections from other agents too. Established connections are proxied until {@link #close}. */
     public void finish(Duration timeout) throws InterruptedException {
         keeper.close();
         passages.finish(timeout);
         door.end();
     }
 
-    /** How many connections it passes on. */
+    /** Returns the number of proxied connections. */
     public int open() {
         return passages.open();
     }
 
-    /** Waits for their end. */
+    /** Waits until all proxied connections have closed. */
     public void awaitEnd(Duration timeout) throws InterruptedException {
         passages.awaitEnd(timeout);
     }
 
-    /** Ends all connections that it passes on. */
+    /** Closes all proxied connections. */
     @Override
     public void close() {
         listeners.close();

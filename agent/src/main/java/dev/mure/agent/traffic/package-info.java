@@ -1,8 +1,11 @@
 /**
- * Published ports: takes connections to them and passes each on to a task that serves, on this node or by way of its agent on another one.
+ * The ingress proxy: accepts connections on published ports and forwards each to a serving task, either on this node or
+ * through the agent of another node.
  *
- * <p>{@link dev.mure.agent.traffic.ports.LoadBalancer} answers where a connection goes, {@link dev.mure.agent.traffic.ports.PortListeners} takes them, {@link
- * dev.mure.agent.traffic.tunnel.TunnelServer} is where other agents come in. All of it needs no root and changes nothing of the machine.
+ * <p>{@link dev.mure.agent.traffic.ports.PortListeners} accepts the connections,
+ * {@link dev.mure.agent.traffic.ports.LoadBalancer} selects the task, and
+ * {@link dev.mure.agent.traffic.tunnel.TunnelServer} accepts connections from other agents. None of this needs root or
+ * changes the host's configuration.
  */
 @NullMarked
 package dev.mure.agent.traffic;

@@ -114,7 +114,7 @@ class DnsServerTest {
             asker.send(new byte[0]);
             asker.send(new byte[12]);
             assertThat(asker.ask("db", DnsRecordType.A)).containsExactly("db. 0 127.64.0.5");
-            assertThat(stranger.hasHeard()).isFalse(); // Packets are answered one after the other.
+            assertThat(stranger.hasHeard()).isFalse(); // The server handles packets in order.
             byte[] question = TestDnsClient.question("db", DnsRecordType.A);
             assertThat(asker.askOverTcp(new byte[0], response, new byte[40_000], question)).startsWith(question[0],
                     question[1]);

@@ -38,7 +38,7 @@ class DnsTableTest {
 
     @ParameterizedTest
     @CsvSource({
-        // A service: its virtual IP, or its tasks with DNSRR.
+        // A service resolves to its virtual IP, or to its tasks with DNSRR.
         "shop_db,            127.64.0.5",
         "db,                 127.64.0.5",
         "DB.,                127.64.0.5",
@@ -47,21 +47,21 @@ class DnsTableTest {
         "tasks.db,           127.64.1.4 127.64.2.4",
         "tasks.shop_db,      127.64.1.4 127.64.2.4",
         "tasks.web,          127.64.1.5 127.64.2.5",
-        // A task.
+        // A single task.
         "web.2,              127.64.2.5",
         "web.2.t2,           127.64.2.5",
         "shop_db.1,          127.64.1.4",
-        // Without tasks.
+        // Services without tasks.
         "asleep,             127.64.0.6",
         "tasks.asleep,       ''",
         "idle,               ''",
-        // Nobody's here.
+        // Names that do not exist in this network.
         "web.3,              elsewhere",
         "x.db,               elsewhere",
         "keys,               elsewhere",
         "example.com,        elsewhere",
         "'',                 elsewhere",
-        // Addresses.
+        // Reverse lookups.
         "5.0.64.127.in-addr.arpa,  is shop_db",
         "5.2.64.127.IN-ADDR.ARPA., is web.2.t2",
         "77.2.64.127.in-addr.arpa, unknown",
@@ -77,21 +77,21 @@ class DnsTableTest {
 
     @ParameterizedTest
     @CsvSource({
-        // One that is in two networks, whichever address it asks from, and the first network's names count.
+        // A task in two networks sees both from either address; the first network's names take precedence.
         "127.65.1.2, keys,        127.65.0.7",
         "127.64.1.3, keys,        127.65.0.7",
         "127.65.1.2, db,          127.64.0.5",
         "127.65.1.2, example.com, elsewhere",
-        // One whose service has name servers of its own.
+        // A task whose service has its own name servers.
         "127.64.1.77, db,          127.64.0.5",
         "127.64.1.77, example.com, elsewhere9.9.9.9",
-        // One that serves, on any node.
+        // A task that is a route target, on any node.
         "127.65.1.7, keys,        127.65.0.7",
-        // One that is known by its address alone.
+        // A client that is identified only by its address.
         "127.65.1.9, db,          127.65.0.7",
         "127.65.1.9, web,         unknown",
         "127.65.1.9, example.com, unknown",
-        // Nobody of ours, a node included.
+        // Clients outside all networks, including a node.
         "127.66.1.1, db,          silence",
         "127.90.0.1, db,          silence",
         "fd00::1,    db,          silence",
@@ -122,25 +122,25 @@ class DnsTableTest {
 
     @ParameterizedTest
     @CsvSource({
-        // From prod, whose own network comes after the shared one.
+        // From stack prod, whose own network comes after the shared one.
         "127.64.1.2, db,         127.65.0.1",
         "127.64.1.2, tasks.db,   127.65.1.3",
         "127.64.1.2, db.1,       127.65.1.3",
         "127.64.1.2, db.2,       elsewhere",
         "127.64.1.2, test_db,    127.64.0.2",
-        // Its own has no tasks.
+        // The stack's own service has no tasks.
         "127.64.1.2, queue,      ''",
         "127.64.1.2, tasks.queue, ''",
         "127.64.1.2, queue.1,    elsewhere",
-        // Its own is in none of the caller's networks.
+        // The stack's own service is in none of the client's networks.
         "127.64.1.2, cache,      ''",
-        // It has none of its own.
+        // The stack has no service of that name.
         "127.64.1.2, mail,       127.64.0.4",
-        // From tasks of test on other nodes, ready or starting.
+        // From tasks of stack test on other nodes, ready or starting.
         "127.64.2.3, queue,      127.64.2.5",
         "127.64.2.3, db,         127.64.0.2",
         "127.64.2.9, tasks.db,   127.64.2.3 127.64.2.4",
-        // From no stack.
+        // From a client that is in no stack.
         "127.64.9.9, queue,      127.64.2.5",
     })
     void aShortNameMeansTheServiceOfTheCallersStack(String asker, String name, String found) {
@@ -198,12 +198,12 @@ class DnsTableTest {
         "127.64.1.2, plain,       127.64.2.2",
         "127.64.1.2, CACHE,       127.64.2.2 127.64.3.2",
         "127.64.1.2, 2.2.64.127.in-addr.arpa, is plain",
-        // A service comes first, and other networks are not seen.
+        // A service takes precedence, and other networks are not visible.
         "127.64.1.2, db,          127.64.0.5",
         "127.64.1.2, sealed,      elsewhere",
-        // A container sees all its networks.
+        // A container sees all of its networks.
         "127.64.3.2, sealed,      127.65.2.2",
-        // In an internal network, only one with another gateway looks up outside names.
+        // In an internal network, only a container with another gateway resolves external names.
         "127.65.2.2, example.com, unknown",
         "127.65.2.3, example.com, elsewhere",
     })

@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** The machine's name server: answers with the question's id, a code, and words of its own. */
+/** A mock of the host's name server. Responds with the query's id, a fixed response code and a fixed payload. */
 final class MockDnsServer implements AutoCloseable {
 
     private static final int SILENT = -1;
@@ -62,7 +62,7 @@ final class MockDnsServer implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // Closed.
+            // The socket was closed.
         }
     }
 
@@ -80,7 +80,7 @@ final class MockDnsServer implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // Closed.
+            // The socket was closed.
         }
     }
 

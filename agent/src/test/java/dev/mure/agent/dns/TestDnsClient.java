@@ -28,7 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A program that asks for names, from an address of its own. Its words are written and read by Netty. */
+/** A DNS client that sends queries from a given source address. Uses Netty to encode and decode messages. */
 final class TestDnsClient implements AutoCloseable {
 
     private static final InetSocketAddress ANY = InetSocketAddress.createUnresolved("any", 1);
@@ -59,7 +59,7 @@ final class TestDnsClient implements AutoCloseable {
         }
     }
 
-    /** To be released. */
+    /** Decodes a response, which the caller must release. */
     static DatagramDnsResponse read(byte[] response) {
         EmbeddedChannel decoder = new EmbeddedChannel(new DatagramDnsResponseDecoder());
         decoder.writeInbound(
@@ -67,7 +67,7 @@ final class TestDnsClient implements AutoCloseable {
         return decoder.readInbound();
     }
 
-    /** The records of an answer as texts: a name server's code if it has none. */
+    /** Returns a response's answer records as strings, or its response code if there are none. */
     static List<String> records(byte[] response) throws UnknownHostException {
         DatagramDnsResponse read = read(response);
         List<String> records = new ArrayList<>();
@@ -92,7 +92,7 @@ final class TestDnsClient implements AutoCloseable {
         return Arrays.copyOf(packet.getData(), packet.getLength());
     }
 
-    /** Whether an answer has come. */
+    /** True if a response has arrived. */
     boolean hasHeard() throws IOException {
         socket.setSoTimeout(1);
         try {
@@ -104,7 +104,7 @@ final class TestDnsClient implements AutoCloseable {
         }
     }
 
-    /** The answer to that question, not one that came late. */
+    /** Sends a query and returns its response, skipping late responses to earlier queries. */
     byte[] ask(byte[] question) throws IOException {
         send(question);
         while (true) {
@@ -119,7 +119,7 @@ final class TestDnsClient implements AutoCloseable {
         return records(ask(question(name, type)));
     }
 
-    /** Says all of that in one connection, and gives the first answer. */
+    /** Sends all messages over one connection, and returns the first response. */
     byte[] askOverTcp(byte[]... messages) throws IOException {
         try (Socket connection = new Socket(server.getAddress(), server.getPort(), own, 0)) {
             connection.setSoTimeout(TIMEOUT);

@@ -11,14 +11,16 @@ import dev.mure.v1.RouteTarget;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Networks whose addresses a test can ask from, since all of them are the machine's own. */
+/**
+ * Builds a DNS table for networks in the loopback range, so that a test can send queries from any of their addresses.
+ */
 final class TestNetworks {
 
     private final Mesh.Builder mesh = Mesh.newBuilder().setSubnet("127.90.0.0/20");
     private final List<Route> routes = new ArrayList<>();
     private final List<Assignment> ownTasks = new ArrayList<>();
 
-    /** The name is also its id. */
+    /** Adds a network whose id is its name. */
     TestNetworks network(String name, String subnet, boolean internal) {
         mesh.addNetworks(MeshNetwork.newBuilder().setId(name).setName(name)
                 .setNetwork(Network.newBuilder().setSubnet(subnet).setInternal(internal)));
@@ -34,7 +36,11 @@ final class TestNetworks {
         return ownTask("", addresses);
     }
 
-    /** @param nameServer of its own; empty: the machine's */
+    /**
+     * Adds a task on this node.
+     *
+     * @param nameServer the task's own name server; empty for the host's
+     */
     TestNetworks ownTask(String nameServer, NetworkAddress... addresses) {
         Assignment.Builder task = Assignment.newBuilder().addAllAddresses(List.of(addresses));
         if (!nameServer.isEmpty()) {

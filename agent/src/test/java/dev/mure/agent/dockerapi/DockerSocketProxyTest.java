@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The proxy's HTTP: framing, tunnels, half-close, timeouts and errors. */
+/** Tests the proxy's HTTP handling: framing, tunnels, half-close, timeouts and errors. */
 @Timeout(60)
 class DockerSocketProxyTest {
 
@@ -115,7 +115,7 @@ class DockerSocketProxyTest {
         assertThat(node.exchange(preface)).isEqualTo(preface);
     }
 
-    /** As {@code docker run -i cat < file}: the output is far larger than any buffer, and follows the half-close. */
+    /** Like {@code docker run -i cat < file}: the output is far larger than any buffer, and follows the half-close. */
     @Test
     void deliversAllOutputAfterTheClientHalfCloses() throws IOException {
         byte[] data = new byte[20 << 20];
@@ -135,7 +135,7 @@ class DockerSocketProxyTest {
         }
     }
 
-    /** The engine takes the end of its input for a client that has gone, and cancels the request. */
+    /** The engine treats the end of its input as a client disconnect, and cancels the request. */
     @ParameterizedTest
     @ValueSource(strings = {"POST /containers/create", "POST /networks/create", "POST /volumes/create"})
     void neverHalfClosesOnItsOwn(String request) throws Exception {
@@ -149,7 +149,7 @@ class DockerSocketProxyTest {
         });
         try (SocketChannel _ = node.send(request + " HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}")) {
             SocketChannel engine = received.get().channel();
-            // A whole round trip through the same event loop comes after any half-close.
+            // A full round trip through the same event loop completes after any half-close.
             assertThat(node.call("GET /images/json")).endsWith("[]");
             engine.configureBlocking(false);
             assertThat(engine.read(ByteBuffer.allocate(1))).isZero();
@@ -170,7 +170,7 @@ class DockerSocketProxyTest {
         }
     }
 
-    /** The manager knows a polling client by its connection. */
+    /** The manager identifies a polling client by its connection. */
     @Test
     void routesEachRequestOfAConnectionAndReusesTheManagers() throws IOException {
         node.engine.on("GET /images/json", 200, "images");

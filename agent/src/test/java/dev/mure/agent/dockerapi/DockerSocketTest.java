@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The handover of the socket between agents that are started by hand, with a real keeper. */
+/** Tests the handover of the socket between manually started agents, with a real holder process. */
 class DockerSocketTest {
 
     private static final int NOBODY = 65_534;
@@ -63,7 +63,7 @@ class DockerSocketTest {
         assertThat(Files.exists(DockerSocket.open(directory, Map.of()).path())).isTrue();
     }
 
-    /** The keeper's socket has the same path as text, but the file belongs to another socket. */
+    /** The holder's socket has the same path string, but the file now belongs to another socket. */
     @Test
     void refusesASocketThatTheFileDoesNotLeadTo() throws IOException {
         Files.delete(path);

@@ -46,7 +46,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     private static final Duration RETRY = Duration.ofSeconds(1);
     /** Bounds the engine's load while many containers start. */
     private static final Duration PAUSE = Duration.ofMillis(200);
-    /** An event may come before the engine's list shows its effect. */
+    /** Lists periodically too, because an event may arrive before the engine's list reflects it. */
     private static final Duration PERIOD = Duration.ofSeconds(15);
     private static final int SHORT_ID = 12;
     private static final int NOT_FOUND = 404;
@@ -59,7 +59,9 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     private final Thread reader = Thread.ofVirtual().name("attached-container-events").unstarted(this::readEvents);
     private final Thread lister = Thread.ofVirtual().name("attached-containers").unstarted(this::listOnEvents);
     private volatile Optional<AttachedContainers> current = Optional.empty();
-    /** Only inspecting shows aliases, and they change only with the endpoint. Used by the lister. */
+    /**
+     * Cached because aliases require an inspect call and change only with the endpoint. Confined to the lister thread.
+     */
     private final Map<String, List<String>> aliasesByEndpoint = new HashMap<>();
 
     AttachedContainerWatcher(EngineConnection engine, String networkLabel, Runnable changed) {
@@ -68,7 +70,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
         this.changed = changed;
     }
 
-    /** Idempotent. */
+    /** Starts watching. Idempotent. */
     public void start() {
         if (started.compareAndSet(false, true)) {
             reader.start();
@@ -76,7 +78,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
         }
     }
 
-    /** Empty until the engine has answered once. */
+    /** Returns the attached containers; empty until the engine has responded once. */
     public Optional<AttachedContainers> current() {
         return current;
     }
@@ -152,7 +154,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
 
     private AttachedContainer describe(Container container, Map<String, String> clusterIds)
             throws ContainerRuntimeException, Refused, InterruptedException {
-        // Further names, with a second slash, are those of links.
+        // Names with a second slash belong to legacy links.
         AttachedContainer.Builder described = AttachedContainer.newBuilder().setName(
                 Stream.of(container.getNames()).filter(name -> name.lastIndexOf('/') == 0).findFirst().orElse("/")
                         .substring(1));
@@ -173,7 +175,9 @@ public final class AttachedContainerWatcher implements AutoCloseable {
                 .map(byName -> List.copyOf(new TreeMap<>(byName).values())).orElse(List.of());
     }
 
-    /** As the engine resolves them on its own node: with the container's host name and short id. */
+    /**
+     * Returns the aliases that the engine resolves on its own node, including the container's host name and short id.
+     */
     private List<String> aliases(Container container, ContainerNetwork endpoint)
             throws ContainerRuntimeException, Refused, InterruptedException {
         List<String> known = aliasesByEndpoint.get(endpoint.getEndpointId());

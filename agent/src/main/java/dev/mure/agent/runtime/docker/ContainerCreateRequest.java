@@ -19,10 +19,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Says to the engine what a task asks for. What is not said is left to image and engine. */
+/**
+ * Translates a task's spec into the engine's create request. Unset fields default to the values of the image and the
+ * engine.
+ */
 final class ContainerCreateRequest {
 
-    /** The fields that are said here. */
+    /** The spec fields that this translation implements. */
     static final Set<String> HONOURED = Set.of("container.image", "container.labels", "container.command",
             "container.args", "container.hostname", "container.env", "container.dir", "container.user",
             "container.groups", "container.init", "container.stop_signal", "container.tty", "container.read_only",
@@ -37,12 +40,11 @@ final class ContainerCreateRequest {
     private ContainerCreateRequest() {}
 
     /**
-     * Fills it in.
+     * Populates the create command.
      *
-     * @param bounds
-     *            with which its output does not fill the disk; empty where the engine sees to that
-     * @param rootless
-     *            whether the engine is: then this machine reaches the container only at ports that are published for itself
+     * @param logRotation log limits that keep the output from filling the disk; empty if the engine limits logs itself
+     * @param rootless true if the engine is rootless, in which case the host reaches the container only at ports
+     *     published on loopback
      */
     static CreateContainerCmd fill(CreateContainerCmd create, NodeScope scope, ContainerRequest request,
             Optional<LogConfig> bounds, boolean rootless) {
@@ -62,7 +64,7 @@ final class ContainerCreateRequest {
         return create.withHostConfig(host);
     }
 
-    /** The engine counts in seconds: never less than was asked for. */
+    /** Rounds up to whole seconds, the engine's unit, so that the grace period is never shorter than requested. */
     static int wholeSeconds(java.time.Duration grace) {
         return Math.toIntExact(grace.plusSeconds(1).minusNanos(1).toSeconds());
     }
@@ -93,13 +95,16 @@ final class ContainerCreateRequest {
             create.withStopSignal(spec.getStopSignal());
         }
         if (spec.hasStopGracePeriod()) {
-            // For whoever stops it by hand; we say it with each stop.
+            // Only for a manual stop; the agent passes the timeout with each stop request.
             create.withStopTimeout(wholeSeconds(java.time.Duration.ofSeconds(spec.getStopGracePeriod().getSeconds(),
                     spec.getStopGracePeriod().getNanos())));
         }
     }
 
-    /** The engine puts the image's in for whatever is 0 or empty. One without start intervals (API before 1.44) ignores them. */
+    /**
+     * The engine uses the image's value for each field that is 0 or empty. Engines before API 1.44 ignore the start
+     * interval.
+     */
     private static HealthCheck health(HealthConfig config) {
         HealthCheck check = new HealthCheck()
                 .withInterval(nanos(config.getInterval()))
@@ -139,14 +144,14 @@ final class ContainerCreateRequest {
             host.withMemory(memory);
         }
         if (reserved > 0) {
-            // What the kernel leaves it when the machine's memory gets short. Engines refuse more than the limit.
+            // The soft limit that applies under memory pressure. Engines reject a reservation above the hard limit.
             host.withMemoryReservation(memory > 0 ? Math.min(reserved, memory) : reserved);
         }
         if (resources.getLimits().getPids() > 0) {
             host.withPidsLimit(resources.getLimits().getPids());
         }
         if (resources.hasSwapBytes() && memory > 0) {
-            // The engine counts memory and swap together.
+            // The engine's value is the sum of memory and swap.
             host.withMemorySwap(resources.getSwapBytes() < 0 ? UNLIMITED : memory + resources.getSwapBytes());
         }
         if (resources.hasMemorySwappiness()) {

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells when an engine has news of a container: of its health, or that it was started. One stream for all containers, since the engine
- * offers each event to each reader; it is opened when the first one is of interest.
+ * Notifies subscribers of a container's health and start events. All containers share one event stream, because the
+ * engine offers every event to every stream; the stream is opened on the first subscription.
  */
 final class ContainerEvents implements AutoCloseable {
 
@@ -49,7 +49,9 @@ final class ContainerEvents implements AutoCloseable {
         this.reader = Thread.ofVirtual().name("docker-events").unstarted(this::read);
     }
 
-    /** From now on nothing that the engine tells of that container is missed. At most one at a time per container. */
+    /**
+     * Subscribes to a container's events; no later event is missed. At most one subscription per container may be open.
+     */
     Subscription subscribe(String containerId) {
         Subscription subscription = new Subscription(containerId);
         subscriptions.put(containerId, subscription);
@@ -59,7 +61,7 @@ final class ContainerEvents implements AutoCloseable {
         return subscription;
     }
 
-    /** Whether the engine remembers that it was told to send a signal to that container during that time, which is past. */
+    /** True if the engine's event history has a request to signal the container within the given past interval. */
     boolean tellOfSignal(String containerId, Instant from, Instant to) throws ContainerRuntimeException, InterruptedException {
         String filters = "{\"type\":[\"container\"],\"event\":[\"kill\"],\"container\":[\"" + containerId + "\"]}";
         try {
@@ -84,7 +86,7 @@ final class ContainerEvents implements AutoCloseable {
         reader.interrupt();
     }
 
-    /** The interest in one container. */
+    /** A subscription to one container's events. */
     final class Subscription implements AutoCloseable {
 
         private final String containerId;
@@ -94,7 +96,7 @@ final class ContainerEvents implements AutoCloseable {
             this.containerId = containerId;
         }
 
-        /** Waits until there may be something new since the last call, at most for the limit. */
+        /** Waits until an event may have occurred since the last call, at most for the timeout. */
         void await(Duration limit) throws InterruptedException {
             if (news.tryAcquire(limit.toNanos(), TimeUnit.NANOSECONDS)) {
                 news.drainPermits();
@@ -123,7 +125,7 @@ final class ContainerEvents implements AutoCloseable {
     }
 
     private boolean deliver(DockerHttpClient.Response response) throws IOException {
-        // Whatever happened before was not told.
+        // Events from before this connection were missed, so wake all subscribers.
         subscriptions.values().forEach(subscription -> subscription.news.release());
         BufferedReader lines = new BufferedReader(new InputStreamReader(response.getBody(), StandardCharsets.UTF_8));
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -135,7 +137,7 @@ final class ContainerEvents implements AutoCloseable {
         throw new EOFException("the engine told its last event");
     }
 
-    /** Of which container an event tells; empty if it is not one that can be understood, which must not end the reading. */
+    /** Returns the id of an event's container; empty for a malformed event, which must not abort the stream. */
     static String containerId(String event) {
         try {
             return JsonParser.parseString(event) instanceof JsonObject object

@@ -16,15 +16,12 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * How the engine brings secrets and configs into a container: `/run/secrets` is one directory, all else is mounted file by file. A file can't be
- * mounted below a directory that is read-only.
+ * The mounts that expose secrets and configs in a container. {@code /run/secrets} is mounted as one directory, and
+ * everything else file by file. A file cannot be mounted below a read-only directory.
  *
- * @param entries
- *            what is to be in the task's directory
- * @param mounts
- *            what of it is mounted where, by the place in the container
- * @param variables
- *            the names of those that are to hold a secret
+ * @param entries the files to write to the task's directory
+ * @param mounts sources relative to the task's directory, by their path in the container
+ * @param variables the names of the environment variables that hold a secret
  */
 record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, String> mounts, List<String> variables) {
 
@@ -46,7 +43,7 @@ record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
                 }
             });
             if (!file.env().isEmpty()) {
-                // The container's user reads it, whoever that is.
+                // Must be readable by any user that the container runs as.
                 entries.put("variables/" + file.env(),
                         new TaskFileMounts.Entry(file.content(), Optional.of(0), Optional.of(0), 0444));
                 mounts.put(SecretEnvLauncher.DIRECTORY, "variables");
@@ -65,7 +62,10 @@ record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
         return Optional.of(number.isEmpty() ? 0 : Integer.valueOf(number));
     }
 
-    /** Asks for the mounts, as such that fail when the source is not there: binds would make an empty directory in its place. */
+    /**
+     * Adds the mounts to the create command. Uses {@code Mounts}, which fail on a missing source, unlike {@code Binds},
+     * which would create an empty directory.
+     */
     CreateContainerCmd mount(CreateContainerCmd create, Path directory) {
         if (mounts.isEmpty()) {
             return create;

@@ -25,20 +25,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What an engine's answer about a container means.
+ * The interpreted result of inspecting a container.
  *
- * @param ports
- *            those that anybody reaches on the engine's machine
- * @param ownPorts
- *            those that only this machine itself does
- * @param image
- *            the reference that it was made from
- * @param finishedAt
- *            when it ended, if it has
- * @param address
- *            its own in a network of the engine's machine, while it runs in one
- * @param begins
- *            whether a program without a health check has still to begin with its work
+ * @param ports the ports published on the engine's host
+ * @param loopbackPorts the ports published only for this host itself
+ * @param image the reference that the container was created from
+ * @param finishedAt the time of exit, if the container has exited
+ * @param address the container's address in a network of the engine's host, while it is running in one
+ * @param awaitingListen true if a container without a health check is not listening on a port yet
  */
 record ContainerInspection(ContainerState state, EngineHealthStatus checked, List<PortConfig> ports, List<PortConfig> ownPorts,
         ImageName image, List<String> imageVolumes, Optional<Instant> finishedAt, Optional<String> address,
@@ -48,10 +42,10 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
     static final String ITSELF = "127.0.0.1";
 
     /**
-     * Reads it.
+     * Interprets an inspect response.
      *
-     * @param rootless
-     *            whether the engine is: then its ports at 127.0.0.1 are {@link ContainerCreateRequest}'s
+     * @param rootless true if the engine is rootless, in which case the ports at 127.0.0.1 are those added by
+     *     {@link ContainerCreateRequest}
      */
     static ContainerInspection of(InspectContainerResponse answer, boolean begins, boolean rootless) {
         ContainerState state = state(answer.getState());
@@ -71,7 +65,7 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
                 state instanceof ContainerState.Running ? address(answer) : Optional.empty(), begins);
     }
 
-    /** The same container, which ended with the engine. */
+    /** Returns a copy whose container is lost because the engine restarted. */
     ContainerInspection endedWithEngine() {
         return new ContainerInspection(new ContainerState.Lost("ended when the container engine was restarted"), checked, ports,
                 ownPorts, image, imageVolumes, finishedAt, address, false);
@@ -81,7 +75,10 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
         return new ExistingContainer(container, state, health(), image.digest(), ports, imageVolumes);
     }
 
-    /** As far as it is certain: what runs is to be stopped only for its own fault. */
+    /**
+     * Returns the health as far as it is conclusive, so that a running container is not stopped for a failure of the
+     * engine.
+     */
     ContainerHealth health() {
         return isRunning() && !checked.isCertain(Instant.MAX) ? new ContainerHealth.Starting() : checked.said();
     }
@@ -106,7 +103,10 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
         };
     }
 
-    /** The engine notes that some process was killed for its memory, which may have been a helper long before the end. */
+    /**
+     * Describes the cause of an exit. The engine's OOM flag is set if any process was killed, which may have been a
+     * helper long before the exit.
+     */
     private static String cause(int code, InspectContainerResponse.ContainerState state) {
         String error = Objects.requireNonNullElse(state.getError(), "");
         if (!Boolean.TRUE.equals(state.getOOMKilled())) {
@@ -130,7 +130,7 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
                 .findFirst();
     }
 
-    /** Where this machine, and nobody else, reaches a port of the container. */
+    /** Returns the loopback address at which only this host reaches a port of the container. */
     Optional<InetSocketAddress> ownPort(PortConfig.Protocol protocol, int target) {
         return ownPorts.stream()
                 .filter(port -> port.getTargetPort() == target
@@ -148,7 +148,9 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
                 .toList();
     }
 
-    /** Each is listed once per kind of IP address, for which the engine may have chosen two ports: that of IPv4 counts. */
+    /**
+     * Each port is listed once per IP family, possibly with different host ports; the IPv4 binding takes precedence.
+     */
     private static Stream<PortConfig> published(Map.Entry<ExposedPort, Ports.Binding[]> entry,
             Predicate<Ports.Binding> which) {
         List<Ports.Binding> bindings = Stream.of(Objects.requireNonNullElse(entry.getValue(), new Ports.Binding[0]))

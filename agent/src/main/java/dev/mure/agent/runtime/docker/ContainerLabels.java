@@ -7,8 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The labels by which an agent knows its own containers among all of an engine. They are an interface: agents of other
- * versions and users' scripts read them.
+ * The labels by which an agent identifies its containers among all containers of an engine. They are a public
+ * interface: agents of other versions and users' scripts read them.
  */
 final class ContainerLabels {
 
@@ -20,12 +20,12 @@ final class ContainerLabels {
     static final String SERVICE_NAME = "dev.mure.service.name";
     static final String SLOT = "dev.mure.slot";
 
-    /** Those of a swarm's containers, by which dashboards and log shippers group them. */
+    /** Prefix of Swarm's container labels, by which dashboards and log shippers group containers. */
     private static final String DOCKERS = "com.docker.swarm.";
 
     private ContainerLabels() {}
 
-    /** The user's labels and ours, which win. */
+    /** Returns the user's labels merged with Mure's, which take precedence. */
     static Map<String, String> of(NodeScope scope, ContainerRequest request) {
         Map<String, String> labels = new LinkedHashMap<>();
         for (Label label : request.spec().getLabelsList()) {
@@ -46,12 +46,12 @@ final class ContainerLabels {
         return labels;
     }
 
-    /** What all containers of a node have. */
+    /** Returns the labels that select all containers of a node. */
     static Map<String, String> scope(NodeScope scope) {
         return Map.of(CLUSTER, scope.clusterId(), NODE, scope.nodeId());
     }
 
-    /** What only the container of that task has. */
+    /** Returns the labels that select the container of one task. */
     static Map<String, String> task(NodeScope scope, String taskId) {
         return Map.of(CLUSTER, scope.clusterId(), NODE, scope.nodeId(), TASK, taskId);
     }

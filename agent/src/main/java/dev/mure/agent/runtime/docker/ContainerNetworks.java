@@ -18,18 +18,18 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Puts containers into the networks of their tasks. An engine takes only one of them when it makes a container; the others follow before the
- * start. Without any, the engine's default holds: it may have none.
+ * Attaches containers to their tasks' networks. An engine accepts only one network at creation, so the others are
+ * connected before the start. A task without networks gets the engine's default, which may be no network.
  */
 final class ContainerNetworks {
 
-    /** With it a container has no network of its own. */
+    /** The mode in which a container shares the host's network. */
     static final String NODES_OWN = "host";
     /** Built-in networks that exclude all others. {@code bridge} needs no mode: it is the engine's default. */
     private static final Set<String> EXCLUSIVE_MODES = Set.of(NODES_OWN, "none");
     /**
-     * Engines take the machine's own options where there are none. With any {@code ndots} among them, 0 as well, they ask nobody for names without a
-     * dot that they don't know themselves, such as services. This one is what holds anyway.
+     * The resolver's default, set so that the engine does not copy the host's options. With any {@code ndots} among
+     * those, even 0, engines do not forward unknown names without a dot, such as service names.
      */
     private static final String USUAL_OPTION = "attempts:2";
     private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -56,7 +56,7 @@ final class ContainerNetworks {
             host.withNetworkMode(mode.get());
         } else if (!attachments.networks().isEmpty()) {
             Attachment first = attachments.networks().getFirst();
-            // Ours asks the task's own for all names but those of services.
+            // The agent's name server forwards all names except those of services to the task's own name servers.
             host.withNetworkMode(first.network()).withDns(attachments.nameServers());
             if (dns.getOptionsCount() == 0) {
                 host.withDnsOptions(List.of(USUAL_OPTION));
@@ -85,7 +85,7 @@ final class ContainerNetworks {
         }
     }
 
-    /** The engine says so in several ways. */
+    /** True if the container is already connected, which engines report in several ways. */
     private static boolean isThere(Refused e) {
         return (e.status() == FORBIDDEN || e.status() == CONFLICT) && e.reason().contains("already");
     }

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A command in a container. Its input and output go over a connection of its own, since the library can't tell a command that there is no
- * more input.
+ * A command executed in a container. Uses a raw connection for input and output, because the Docker library cannot
+ * half-close to signal the end of input.
  */
 final class DockerExec implements RunningCommand {
 
@@ -39,7 +39,7 @@ final class DockerExec implements RunningCommand {
     private static final int FRAME_HEADER_BYTES = 8;
     private static final int ERROR_OUTPUT = 2;
     private static final int KILLED = 137;
-    /** With that the engine begins to say why it can't start a command, in place of the command's output. */
+    /** Prefix of the error that the engine sends in place of the output if it cannot start the command. */
     private static final ByteString UNSTARTED = ByteString.copyFromUtf8("OCI runtime exec failed: ");
 
     private final EngineConnection engine;
@@ -47,7 +47,7 @@ final class DockerExec implements RunningCommand {
     private final boolean terminal;
     private final SocketChannel channel;
     private final ByteBuffer received = ByteBuffer.allocate(PART_BYTES).flip();
-    /** Of the frame that is being read. */
+    /** Unread bytes of the current frame. */
     private int left;
     private boolean error;
     private Optional<String> refusal = Optional.empty();
@@ -60,10 +60,9 @@ final class DockerExec implements RunningCommand {
     }
 
     /**
-     * Starts what the engine knows already.
+     * Starts an exec instance that has already been created.
      *
-     * @param id
-     *            the engine's for the command
+     * @param id the engine's id of the exec instance
      */
     static DockerExec start(EngineConnection engine, String address, String id, TaskCommand command)
             throws Refused, ContainerRuntimeException, InterruptedException {
@@ -169,7 +168,10 @@ final class DockerExec implements RunningCommand {
         return true;
     }
 
-    /** The connection ends with the command; but the engine may note its end a moment later. */
+    /**
+     * Returns the exit code. The connection closes when the command exits, but the engine may record the exit slightly
+     * later.
+     */
     private TaskOutput exit() throws ContainerRuntimeException, InterruptedException {
         Inspected now = inspect();
         for (int looks = 0; now.running() && looks < 100; looks++) {
@@ -180,7 +182,7 @@ final class DockerExec implements RunningCommand {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                     "the command closed its output and goes on: its exit code is not known");
         }
-        // Older engines say of all such commands that they can't be run, also where there is none.
+        // Older engines report every start failure as not executable, even if the command was not found.
         return TaskOutput.newBuilder()
                 .setExitCode(refusal.isPresent() && now.exitCode() == FailedCommand.NOT_RUNNABLE
                         ? FailedCommand.exitCode(refusal.get())

@@ -16,15 +16,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** Brings secrets and configs into containers, and refuses by name what this node has no means for. */
+/**
+ * Provides secrets and configs to containers, and reports the corresponding spec fields as unsupported if this node
+ * cannot provide them.
+ */
 public final class DockerFiles implements AutoCloseable {
 
-    /** Of an agent whose memory the engine doesn't see. */
+    /** For an agent whose in-memory files the engine cannot access. */
     public static final DockerFiles NONE = new DockerFiles(Optional.empty(), Optional.empty());
 
     private final Optional<TaskFileMounts> directories;
     private final Optional<SecretEnvLauncher> launcher;
-    /** As the engine said last. */
+    /** Taken from the engine's latest description. */
     private volatile RemappedRoot root = RemappedRoot.OURS;
 
     private DockerFiles(Optional<TaskFileMounts> directories, Optional<SecretEnvLauncher> launcher) {
@@ -33,18 +36,16 @@ public final class DockerFiles implements AutoCloseable {
     }
 
     /**
-     * Of an agent on the engine's machine.
+     * Creates an instance for an agent on the engine's host.
      *
-     * @param memory
-     *            where a filesystem in memory is mounted when it is needed
-     * @param programs
-     *            where a program for containers may lie
+     * @param tmpfs the mount point of the tmpfs, which is mounted on demand
+     * @param launcherDirectory the directory in which the launcher executable is installed
      */
     public static DockerFiles in(Path memory, Path programs) throws IOException {
         return new DockerFiles(TaskFileMounts.mountedAt(memory), SecretEnvLauncher.in(programs));
     }
 
-    /** What containers of that engine can have. */
+    /** Marks the file features that this engine's containers cannot use as unsupported. */
     SpecSupport limit(SpecSupport support, Info engine) {
         Optional<RemappedRoot> said = directories.flatMap(_ -> RemappedRoot.of(engine));
         if (said.isEmpty()) {
@@ -54,7 +55,7 @@ public final class DockerFiles implements AutoCloseable {
         return launcher.isEmpty() ? support.without("container.secrets.env") : support;
     }
 
-    /** Writes those of a container, before it is made and before each start. */
+    /** Writes a container's files. Called before the container is created and before each start. */
     void write(String taskId, List<TaskFile> files) throws ContainerRuntimeException {
         if (files.isEmpty()) {
             return;
@@ -69,16 +70,15 @@ public final class DockerFiles implements AutoCloseable {
         }
     }
 
-    /** Whether what the image would run has to be known. */
+    /** True if a secret is exposed as an environment variable, which requires the image's entrypoint and command. */
     static boolean haveVariables(ContainerRequest request) {
         return request.files().stream().anyMatch(file -> !file.env().isEmpty());
     }
 
     /**
-     * How they are added to what the engine is asked for.
+     * Returns a function that adds the files to a create command.
      *
-     * @param image
-     *            of a request with variables
+     * @param image the image's configuration; present if the request has secrets as environment variables
      */
     UnaryOperator<CreateContainerCmd> addition(ContainerRequest request, Optional<ContainerConfig> image)
             throws ContainerRuntimeException {
@@ -107,7 +107,7 @@ public final class DockerFiles implements AutoCloseable {
         }
     }
 
-    /** Removes what a crash left of containers that are gone. */
+    /** Removes the files that a crash left behind for containers that no longer exist. */
     void sweep(List<ExistingContainer> held) throws ContainerRuntimeException {
         if (directories.isPresent()) {
             try {

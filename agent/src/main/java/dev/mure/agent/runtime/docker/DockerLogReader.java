@@ -18,13 +18,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One reading of a container's log. It goes by the order of the pieces alone: the engine's own `since` goes by times, and clocks are set back.
+ * Performs one read of a container's log. Relies only on the order of the chunks, because the engine's {@code since}
+ * option uses timestamps, and clocks can be set back.
  */
 final class DockerLogReader {
 
-    /** Of the lines that are passed on at once. */
+    /** Size at which a batch of lines is sent to the sink. */
     private static final int PART_BYTES = 1 << 14;
-    /** Of the last pieces: in how many a place is looked for at first, and how many times more then. */
+    /** Number of trailing chunks that are searched first for a position. The window then grows by a constant factor. */
     private static final long FIRST_WINDOW = 1_000;
     private static final long WIDER = 32;
     private static final long ALL = 1_000_000_000;
@@ -40,7 +41,10 @@ final class DockerLogReader {
         this.sink = sink;
     }
 
-    /** First what is there, then what comes: while it follows, the engine does not say when it has sent the old pieces. */
+    /**
+     * Reads the existing log first and follows it in a second request, because in follow mode the engine does not
+     * signal when it has caught up.
+     */
     void read(LogPart part) throws ContainerRuntimeException, IOException, InterruptedException {
         LogRange range = part.getRange();
         Instant since =
@@ -72,7 +76,10 @@ final class DockerLogReader {
         }
     }
 
-    /** The place before the last lines. An engine counts the pieces of long ones. */
+    /**
+     * Returns the position before the last lines. The engine's {@code tail} option is not enough, because it counts
+     * each chunk of a long line.
+     */
     private Optional<LogPosition> beforeLast(int lines) throws ContainerRuntimeException, IOException, InterruptedException {
         for (long window = Math.max(FIRST_WINDOW, Integer.toUnsignedLong(lines) + 1);; window *= WIDER) {
             LogTail tail = new LogTail(lines);
@@ -87,7 +94,7 @@ final class DockerLogReader {
         }
     }
 
-    /** Reads on from a place, which is looked for from the end on: a log may be long. */
+    /** Resumes from a position, which is searched from the end because a log may be long. */
     private LogCursor readOn(Optional<LogPosition> from, Instant since, boolean follow)
             throws ContainerRuntimeException, IOException, InterruptedException {
         for (long window = FIRST_WINDOW; from.isPresent() && window < ALL; window *= WIDER) {
@@ -101,29 +108,29 @@ final class DockerLogReader {
                 break;
             }
         }
-        // Or the engine has thrown that place away since: all that is there came later.
+        // There is no position, or the engine has rotated it away; then the whole remaining log is newer.
         LogCursor cursor = LogCursor.at(Optional.empty(), since);
         long _ = follow ? follow(ALL, cursor) : readOld(ALL, cursor::next);
         return cursor;
     }
 
-    /** Makes lines of pieces. */
+    /** Joins chunks into lines. */
     @FunctionalInterface
     private interface Lines {
         Optional<LogLine> next(LogLine piece);
     }
 
-    /** Until the container ends; or until so many pieces came and the place was not among them. */
+    /** Follows the log until the container exits, or until the window has been read without finding the position. */
     private long follow(long window, LogCursor cursor) throws ContainerRuntimeException, IOException, InterruptedException {
         long readable = damaged ? Math.min(window, behindDamage()) : window;
         return stream(readable, "&follow=1", cursor::next, seen -> seen < readable || cursor.isThere());
     }
 
     /**
-     * Reads what is there. Where its file is damaged the engine ends without a word, but counts the last pieces from the end: so those behind
-     * the damage can be had.
+     * Reads the existing log. At a corrupt entry the engine silently ends the stream, but it counts {@code tail} from
+     * the end, so the chunks after the corruption can still be read.
      *
-     * @return how many pieces there were
+     * @return the number of chunks
      */
     private long readOld(long window, Lines lines) throws ContainerRuntimeException, IOException, InterruptedException {
         Newest newest = new Newest();
@@ -136,11 +143,11 @@ final class DockerLogReader {
             return seen;
         }
         damaged = true;
-        // The engine counts the damaged piece as well.
+        // The engine counts the corrupt chunk as well.
         return seen + 1 + stream(Math.min(window, behindDamage()), "", lines, _ -> true);
     }
 
-    /** The newest piece: a reading of what is there passes it. */
+    /** Tracks the newest chunk, which a complete read of the existing log must reach. */
     private static final class Newest {
 
         private Optional<LogLine> newest = Optional.empty();
@@ -161,7 +168,7 @@ final class DockerLogReader {
         }
     }
 
-    /** How many pieces stand behind the last damage. */
+    /** Returns the number of chunks after the last corrupt entry, found by binary search. */
     private long behindDamage() throws ContainerRuntimeException, IOException, InterruptedException {
         long good = 1;
         long bad = 2;
@@ -184,16 +191,20 @@ final class DockerLogReader {
         return stream(pieces, "", _ -> Optional.empty(), _ -> true) == pieces;
     }
 
-    /** Whether to go on after so many pieces. */
+    /** Decides whether to continue after a number of chunks. */
     @FunctionalInterface
     private interface Timeout {
         boolean lasts(long seen);
     }
 
-    /** @param end why nobody takes more */
+    /**
+     * @param sinkError the reason why the sink accepts no more lines
+     */
     private record Seen(long pieces, Optional<IOException> end) {}
 
-    /** @param window how many of the last pieces */
+    /**
+     * @param window the number of trailing chunks to request
+     */
     private long stream(long window, String options, Lines lines, Timeout timeout)
             throws ContainerRuntimeException, IOException, InterruptedException {
         String path = "/containers/" + container + "/logs?stdout=1&stderr=1&timestamps=1&details=1&tail="
@@ -250,7 +261,7 @@ final class DockerLogReader {
         }
     }
 
-    /** Told from a failure of the engine. */
+    /** Distinguishes a failure of the sink from a failure of the engine. */
     private static final class SinkClosed extends RuntimeException {
 
         private static final long serialVersionUID = 1L;

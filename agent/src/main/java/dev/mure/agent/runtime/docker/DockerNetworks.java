@@ -15,34 +15,33 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** The networks of an engine, which other nodes and people may use as well. */
+/** Manages the networks of an engine, which other nodes and users may share. */
 public final class DockerNetworks implements AutoCloseable {
 
     private static final Duration ASK_LIMIT = Duration.ofSeconds(10);
     private static final Duration WORK_LIMIT = Duration.ofSeconds(30);
-    /** With it came a way to keep the engine from dropping what comes from other nodes. */
+    /**
+     * The API version from which the engine drops traffic from other nodes to a bridge, unless a gateway mode allows
+     * it.
+     */
     private static final ApiVersion OPEN_BRIDGES = new ApiVersion(1, 48);
     private static final String MODE = "com.docker.network.bridge.gateway_mode_ipv4";
     private static final int NOT_FOUND = 404;
 
     /**
-     * A network as the engine has it.
+     * A network as the engine reports it.
      *
-     * @param subnet
-     *            empty if it has none
-     * @param open
-     *            whether the engine lets in what comes from other nodes
+     * @param subnet empty if the network has none
+     * @param open true if the engine admits traffic from other nodes
      */
     public record Found(String id, String name, Map<String, String> labels, String subnet, String gateway,
             boolean open) {}
 
     /**
-     * A bridge that is wanted.
+     * The desired configuration of a bridge.
      *
-     * @param device
-     *            name of its interface
-     * @param given
-     *            from which containers get addresses that bring none
+     * @param device the name of the bridge interface
+     * @param ipRange the range from which containers without a fixed address are allocated one
      */
     public record Wanted(String name, Map<String, String> labels, String device, String subnet, String given,
             String gateway, int mtu) {}
@@ -53,15 +52,17 @@ public final class DockerNetworks implements AutoCloseable {
     /**
      * Does not connect yet.
      *
-     * @param address
-     *            the engine's: `unix:///path` or `tcp://host:port`
+     * @param address the engine's address: {@code unix:///path} or {@code tcp://host:port}
      */
     public DockerNetworks(String address) {
         this.address = address;
         this.engine = new EngineConnection(address);
     }
 
-    /** Why an engine's containers are not in this machine's networks, in one line; empty if they are, or the engine does not answer. */
+    /**
+     * Returns a one-line reason why the engine's containers cannot join this host's networks; empty if they can, or if
+     * the engine does not respond.
+     */
     public Optional<String> obstacle() throws InterruptedException {
         if (!address.startsWith("unix:")) {
             return Optional.of("its container engine may be on another machine");
@@ -78,8 +79,8 @@ public final class DockerNetworks implements AutoCloseable {
     /**
      * Returns a watcher that is not started yet.
      *
-     * @param label marks the networks of the cluster, and has their ids
-     * @param changed called on the watcher's thread
+     * @param label the label that marks the cluster's networks and holds their ids
+     * @param onChange called on the watcher's thread
      */
     public AttachedContainerWatcher containers(String label, Runnable changed) {
         return new AttachedContainerWatcher(engine, label, changed);
@@ -107,12 +108,12 @@ public final class DockerNetworks implements AutoCloseable {
                 !closes || Objects.requireNonNullElse(network.getOptions(), Map.of()).containsKey(MODE));
     }
 
-    /** Asked each time: an upgraded engine may be back before anybody has missed the old one. */
+    /** Not cached, because an engine may be upgraded and restarted without any call failing. */
     private static Optional<ApiVersion> version(DockerClient docker) {
         return ApiVersion.common(Objects.requireNonNullElse(docker.versionCmd().exec().getApiVersion(), ""));
     }
 
-    /** Also those of networks that an older engine has made. */
+    /** True if the engine blocks traffic from other nodes by default, even to bridges that an older engine created. */
     private static boolean closesBridges(Optional<ApiVersion> version) {
         return version.filter(spoken -> spoken.has(OPEN_BRIDGES)).isPresent();
     }
@@ -136,7 +137,10 @@ public final class DockerNetworks implements AutoCloseable {
         }
     }
 
-    /** An older engine refuses a mode that it does not know, and lets in what comes from other nodes without it. */
+    /**
+     * Sets the gateway mode only where needed: an older engine rejects the unknown mode, and admits traffic from other
+     * nodes without it.
+     */
     static Map<String, String> options(Wanted network, Optional<ApiVersion> version) {
         Map<String, String> options = new HashMap<>();
         options.put("com.docker.network.bridge.name", network.device());
@@ -147,7 +151,7 @@ public final class DockerNetworks implements AutoCloseable {
         return options;
     }
 
-    /** Does nothing if it is gone; fails while containers are in it. */
+    /** Removes a network. A no-op if it is already gone; fails while containers are attached. */
     public void remove(Found network) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("remove network " + network.name(), WORK_LIMIT,

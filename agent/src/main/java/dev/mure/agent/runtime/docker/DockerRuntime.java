@@ -63,8 +63,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs containers on a Docker Engine, which other nodes, other clusters and people may use as well: ours are known by their
- * labels, {@link ContainerLabels}.
+ * Runs containers on a Docker Engine, which other nodes, other clusters and users may share. This node's containers are
+ * identified by their {@link ContainerLabels}.
  */
 public final class DockerRuntime implements ContainerRuntime {
 
@@ -72,11 +72,13 @@ public final class DockerRuntime implements ContainerRuntime {
 
     private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
     private static final Duration WORK_LIMIT = Duration.ofSeconds(60);
-    /** Beyond the grace: for the kill and the engine's own work. */
+    /** Added to the grace period, to allow for the kill and the engine's own work. */
     private static final Duration STOP_EXTRA = Duration.ofSeconds(30);
-    /** How long the news that somebody started a container again may have got lost. */
+    /** Bounds how long a restart goes unnoticed if its event is lost. */
     private static final Duration RESTART_LOOK = Duration.ofMinutes(5);
-    /** A container that got a signal so shortly before its end is taken to have ended by it. */
+    /**
+     * A container that was signalled within this time before its exit is assumed to have been terminated by the signal.
+     */
     private static final Duration SIGNAL_WINDOW = Duration.ofMinutes(1);
     private static final int NOT_MODIFIED = 304;
     private static final int NOT_FOUND = 404;
@@ -95,10 +97,12 @@ public final class DockerRuntime implements ContainerRuntime {
     private final Optional<Supplier<Path>> nodeSocket;
     private final PortReadinessProbe firstListening;
     private final AtomicBoolean swarmNoted = new AtomicBoolean();
-    /** Ids of containers that we told to end: whoever waits for that is not kept waiting for an explanation. */
+    /**
+     * Ids of the containers that this agent stopped. Their exit is reported without the delay of determining its cause.
+     */
     private final Set<String> stopped = ConcurrentHashMap.newKeySet();
 
-    /** One for which nobody has logged in anywhere, and whose containers get no secrets. */
+    /** Creates a runtime without registry credentials and without support for secrets and configs. */
     DockerRuntime(String address) {
         this(address, DockerFiles.NONE);
     }
@@ -110,16 +114,12 @@ public final class DockerRuntime implements ContainerRuntime {
     /**
      * Does not connect yet.
      *
-     * @param address
-     *            the engine's: `unix:///path` or `tcp://host:port`
-     * @param logins
-     *            for images of which the service brings none
-     * @param files
-     *            its means to give secrets and configs to containers
-     * @param pulled
-     *            file with the images that it pulled
-     * @param nodeSocket
-     *            what containers get that ask for the engine's socket; empty: that
+     * @param address the engine's address: {@code unix:///path} or {@code tcp://host:port}
+     * @param logins registry credentials for services that have none of their own
+     * @param files provides secrets and configs to containers
+     * @param pulled the file that records the pulled images
+     * @param nodeSocket the socket to substitute in containers that mount the engine's socket; empty for no
+     *     substitution
      */
     public DockerRuntime(String address, DockerLogins logins, DockerFiles files, Path pulled,
             Optional<Supplier<Path>> nodeSocket) throws IOException {
@@ -130,7 +130,7 @@ public final class DockerRuntime implements ContainerRuntime {
         this(address, logins, files, pulled, Optional.empty(), SharedPulls.Patience.USUAL);
     }
 
-    /** One that waits for registries as long as a test wants. */
+    /** Creates a runtime with custom registry timeouts, for tests. */
     DockerRuntime(String address, DockerLogins logins, DockerFiles files, PulledImages pulled,
             SharedPulls.Patience timeout) {
         this(address, logins, files, pulled, Optional.empty(), timeout);
@@ -186,7 +186,10 @@ public final class DockerRuntime implements ContainerRuntime {
         }
     }
 
-    /** An engine behind TCP may be another machine's, and one behind a socket that of the machine around this container. */
+    /**
+     * Returns the engine's data directories that are visible here. An engine reached over TCP may be on another host,
+     * and one at a socket may be outside the container in which the agent runs.
+     */
     private List<Path> data(Info info) {
         return address.startsWith("unix:") ? EngineDataDirectories.directories(info) : List.of();
     }
@@ -234,13 +237,13 @@ public final class DockerRuntime implements ContainerRuntime {
         return list(ContainerLabels.task(scope, taskId)).stream().findFirst();
     }
 
-    /** The kernel names a container's control group after it, whatever driver the engine uses. */
+    /** Checks the process's cgroup, whose name contains the container's id with every cgroup driver. */
     @Override
     public boolean isProcessOf(ContainerRef container, long pid) {
         try {
             return Files.readString(Path.of("/proc", Long.toString(pid), "cgroup")).contains(container.id());
         } catch (IOException e) {
-            return false; // It is gone, or on another machine.
+            return false; // The process is gone, or on another host.
         }
     }
 
@@ -254,7 +257,7 @@ public final class DockerRuntime implements ContainerRuntime {
                     .orElse(request), registryTrouble);
         } catch (Refused e) {
             if (e.status() == CONFLICT) {
-                // Made by a call whose answer we did not live to see.
+                // Created by an earlier call whose response was lost.
                 return find(scope, request.taskId()).orElseThrow(() -> EngineErrors.infrastructure(e));
             }
             throw new ContainerRuntimeException(EngineErrors.ofCreate(e.status(), e.reason()), e.reason(), e);
@@ -310,8 +313,8 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     /**
-     * How it really ended: for want of memory, by `docker stop` or `docker restart`, or with the engine, which still answers old
-     * connections while it stops its containers.
+     * Determines the real cause of an exit: out of memory, {@code docker stop} or {@code docker restart}, or a shutdown
+     * of the engine, which still serves existing connections while it stops its containers.
      */
     private ContainerState explained(ContainerRef container, ContainerState exited)
             throws ContainerRuntimeException, InterruptedException {
@@ -345,7 +348,7 @@ public final class DockerRuntime implements ContainerRuntime {
         }
     }
 
-    /** On its node's own network others listen too. */
+    /** Empty for a container on the host network, where other processes listen too. */
     @Override
     public Optional<OpenConnections> openConnections(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
@@ -401,12 +404,15 @@ public final class DockerRuntime implements ContainerRuntime {
         }
     }
 
-    /** An engine may be in a virtual machine although its socket is here; then somebody in the LAN may have that address. */
+    /**
+     * An engine may run in a virtual machine although its socket is local; the address may then belong to another host
+     * in the LAN.
+     */
     private static boolean isOnThisMachine(InetAddress address) {
         return !(address instanceof Inet4Address) || LocalSubnets.of(address).isPresent();
     }
 
-    /** Containers of an engine on another machine have addresses that mean something else here, if anything. */
+    /** Empty for an engine on another host, whose container addresses are meaningless here. */
     @Override
     public Optional<InetSocketAddress> endpoint(ContainerRef container, PortConfig.Protocol protocol, int port)
             throws ContainerRuntimeException, InterruptedException {
@@ -449,13 +455,13 @@ public final class DockerRuntime implements ContainerRuntime {
         }
     }
 
-    /** Empty when it is gone. */
+    /** Inspects a container; empty if it is gone. */
     private Optional<ContainerInspection> inspect(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         Optional<ContainerInspection> found = look(container);
         return found.isPresent() && endedWithEngine(found.get()) ? found.map(ContainerInspection::endedWithEngine) : found;
     }
 
-    /** The same without asking why it ended. */
+    /** Inspects a container without checking whether it exited with the engine. */
     private Optional<ContainerInspection> look(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
             InspectContainerResponse found = engine.call("inspect " + container.id(), ASK_LIMIT,

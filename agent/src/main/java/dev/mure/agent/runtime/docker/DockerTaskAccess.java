@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** What people do with containers through the engine. */
+/** Reads container logs and executes commands through the engine. */
 record DockerTaskAccess(EngineConnection engine, String address) implements TaskAccess {
 
     private static final Duration ASK_LIMIT = Duration.ofSeconds(20);

@@ -15,12 +15,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What an engine can do with the kernel that it has. */
+/** Derives an engine's capabilities on its kernel from its {@code /info} response. */
 final class EngineCapabilities {
 
     private EngineCapabilities() {}
 
-    /** Engines leave out what they have nothing to say of. Without a quota they refuse a container; a limit of memory they pass over. */
+    /**
+     * Returns the spec fields that the engine supports; a flag that the engine omits counts as supported. Without CFS
+     * quotas an engine rejects a container with a CPU limit, whereas it ignores an unsupported memory limit.
+     */
     static SpecSupport of(Info engine, Optional<ApiVersion> version) {
         SpecSupport said = SpecSupport.honouring(ContainerCreateRequest.HONOURED);
         List<String> unsupported =
@@ -32,24 +35,24 @@ final class EngineCapabilities {
                                 said.ignored())));
     }
 
-    /** The second version of control groups knows how much a group may swap, but not how readily. */
+    /** cgroup v2 supports a swap limit, but not swappiness. */
     private static boolean hasUnifiedGroups(Info engine) {
         return "2".equals(engine.getCGroupVersion());
     }
 
-    /** One that is not root has a network of its own for its containers, and directories of its own. */
+    /** True if the engine is rootless, in which case it has its own network and mount namespaces. */
     static boolean isRootless(Info engine) {
         return Objects.requireNonNullElse(engine.getSecurityOptions(), List.<String>of()).stream()
                 .anyMatch(option -> option.contains("name=rootless"));
     }
 
-    /** Whether it is in a swarm of Docker's, which starts containers that Mure knows nothing of. */
+    /** True if the engine is in a Docker Swarm, which starts containers that Mure does not track. */
     static boolean hasOwnSwarm(Info engine) {
         return engine.getSwarm() != null && engine.getSwarm().getLocalNodeState() != null
                 && engine.getSwarm().getLocalNodeState() != LocalNodeState.INACTIVE;
     }
 
-    /** Empty if it is in no swarm. */
+    /** Returns the engine's node id in a Docker Swarm; empty if it is in none. */
     static String swarmNodeId(Info engine) {
         return engine.getSwarm() == null ? "" : Objects.requireNonNullElse(engine.getSwarm().getNodeID(), "");
     }
@@ -62,7 +65,7 @@ final class EngineCapabilities {
                 .toList();
     }
 
-    /** What its configuration calls {@code node-generic-resources}; the library has no word for it. */
+    /** Returns the engine's {@code node-generic-resources}, for which the Docker library has no accessor. */
     static List<GenericResource> resources(Info engine) {
         List<GenericResource> found = new ArrayList<>();
         if (engine.getRawValues().get("GenericResources") instanceof List<?> all) {

@@ -36,21 +36,21 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Makes, starts and removes containers.
+ * Creates, starts and removes containers.
  *
- * <p>An image that the engine has is used without asking a registry. Containers are made of `NAME:TAG@DIGEST` where the digest is
- * known.
+ * <p>An image that the engine already has is used without contacting a registry. Containers are created from
+ * {@code NAME:TAG@DIGEST} if the digest is known.
  */
 final class EngineContainers {
 
     private static final Duration PULL_PROGRESS_LIMIT = Duration.ofMinutes(5);
     private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
     private static final Duration WORK_LIMIT = Duration.ofSeconds(60);
-    /** Who waits longer for a container's end asks again. */
+    /** Timeout of a stop with the container's own grace period. If the container takes longer, the caller retries. */
     private static final Duration LONGEST_GRACE = Duration.ofMinutes(10);
-    /** Containers that are made or started at once; more only slow each other down. */
+    /** Maximum number of concurrent creates and starts; more would only slow each other down. */
     private static final int MAX_WORK = 8;
-    /** Of one image for one container. */
+    /** Maximum number of pulls of one image for one container. */
     private static final int MAX_PULLS = 3;
 
     private static final int NOT_MODIFIED = 304;
@@ -66,7 +66,10 @@ final class EngineContainers {
     private volatile LogRotation logLimit = LogRotation.UNKNOWN;
     private volatile Rootless rootless = new Rootless(-1, false);
 
-    /** Whether the engine is. Another one may have taken its place since it was out of reach. */
+    /**
+     * Caches whether the engine is rootless. Valid only until the next outage, after which another engine may have
+     * replaced it.
+     */
     private record Rootless(int losses, boolean is) {}
 
     EngineContainers(EngineConnection engine, DockerLogins logins, PulledImages pulled, ImageDigests digests,
@@ -80,10 +83,9 @@ final class EngineContainers {
     }
 
     /**
-     * Makes one that does not run yet.
+     * Creates a container without starting it.
      *
-     * @param registryTrouble
-     *            told why its image's registry gives nothing at the moment
+     * @param onRegistryProblem called with the reason while the image's registry is unavailable
      */
     ExistingContainer make(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
             throws Refused, ContainerRuntimeException, InterruptedException {
@@ -93,7 +95,7 @@ final class EngineContainers {
         ImageName image =
                 exactly(request.imageDigest().map(named::pinnedTo).orElse(named), request.login(), registryTrouble);
         Optional<String> id = createUnlessImageIsMissing(image, scope, request);
-        // Who tidies up this engine may take it away between the pull and the container.
+        // An image prune may remove the image between the pull and the create.
         for (int tries = 0; id.isEmpty() && tries < MAX_PULLS; tries++) {
             pulls.pull(RegistryAccess.to(image, request.login(), logins), registryTrouble);
             image.digest().ifPresent(_ -> pulled.add(image, false));
@@ -103,7 +105,7 @@ final class EngineContainers {
         return new ExistingContainer(made, new ContainerState.Created(), new ContainerHealth.None(), image.digest(), List.of());
     }
 
-    /** Whether the engine is. Then its containers have addresses that mean something else on this machine, if anything. */
+    /** True if the engine is rootless, in which case its containers' addresses are meaningless on this host. */
     boolean areOfRootlessEngine() throws Refused, ContainerRuntimeException, InterruptedException {
         int losses = engine.losses();
         if (rootless.losses != losses) {
@@ -113,7 +115,7 @@ final class EngineContainers {
         return rootless.is;
     }
 
-    /** Starts it unless it runs. */
+    /** Starts a container; a no-op if it is already running. */
     void start(ContainerRef container, NetworkAttachments attachments) throws ContainerRuntimeException, InterruptedException {
         work.acquire();
         try {
@@ -121,7 +123,7 @@ final class EngineContainers {
             engine.run("start " + container.id(), WORK_LIMIT,
                     docker -> docker.startContainerCmd(container.id()).exec());
         } catch (Refused e) {
-            if (e.status() != NOT_MODIFIED) { // It runs already.
+            if (e.status() != NOT_MODIFIED) { // 304 means that it is already running.
                 throw startFailure(e);
             }
         } finally {
@@ -129,7 +131,7 @@ final class EngineContainers {
         }
     }
 
-    /** Those of other nodes of the cluster. */
+    /** Returns the containers of other nodes of the cluster. */
     List<NeighbourContainer> ofOthers(NodeScope own) throws ContainerRuntimeException, InterruptedException {
         try {
             return engine.call("list containers of others", ASK_LIMIT, docker -> docker.listContainersCmd()
@@ -160,7 +162,7 @@ final class EngineContainers {
                         .toList());
     }
 
-    /** With the grace that it was made with. */
+    /** Stops a container with the grace period that it was created with. */
     void stopInItsTime(String id) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("stop " + id, LONGEST_GRACE, docker -> docker.stopContainerCmd(id).exec());
@@ -171,7 +173,7 @@ final class EngineContainers {
         }
     }
 
-    /** Removes it, if it is there, with the volumes that have no name. */
+    /** Removes a container, if it exists, together with its anonymous volumes. */
     void remove(String id) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("remove " + id, WORK_LIMIT,
@@ -198,7 +200,10 @@ final class EngineContainers {
         }
     }
 
-    /** The first one after the engine was out of reach may have to be made twice: see {@link LogRotation}. */
+    /**
+     * Creates a container with log rotation. The first container after an engine outage may have to be created twice;
+     * see {@link LogRotation}.
+     */
     private String create(ImageName image, NodeScope scope, ContainerRequest request)
             throws Refused, ContainerRuntimeException, InterruptedException {
         LogRotation known = logLimit;
@@ -209,7 +214,7 @@ final class EngineContainers {
         String first = create(image, scope, request, Optional.empty());
         LogRotation found = LogRotation.of(losses, engine.call("inspect " + first, ASK_LIMIT,
                 docker -> docker.inspectContainerCmd(first).exec().getHostConfig().getLogConfig()));
-        if (!request.task().hasLogDriver()) { // One with a wish of its own says nothing of others.
+        if (!request.task().hasLogDriver()) { // A container with its own log driver reveals nothing about the engine's default.
             logLimit = found;
         }
         if (found.config().isEmpty()) {
@@ -232,7 +237,10 @@ final class EngineContainers {
                 .getId());
     }
 
-    /** Managers know what the engine can't do; but it may be an older one since they were told. */
+    /**
+     * Rejects mount options that the engine does not support. The managers check this too, but the engine may have been
+     * downgraded since it was last described.
+     */
     private void requireKnown(ContainerRequest request) throws Refused, ContainerRuntimeException, InterruptedException {
         if (request.spec().getMountsCount() > 0) {
             Optional<ApiVersion> version = engine.call("version", ASK_LIMIT, _ -> engine.version());
@@ -246,8 +254,8 @@ final class EngineContainers {
     }
 
     /**
-     * What the tag means on this machine, once it has the image: with the registry's digest if there is one, so that container and
-     * digest belong together whatever becomes of the tag.
+     * Resolves a tag on this host, and pulls the image if necessary. Includes the registry digest if there is one, so
+     * that the container matches the reported digest even if the tag moves.
      */
     private ImageName exactly(ImageName image, Optional<StoredLogin> login, Consumer<String> registryTrouble)
             throws Refused, ContainerRuntimeException, InterruptedException {

@@ -12,11 +12,14 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Where an engine of this machine has its data: below its own root, and with containerd's image store also below containerd's. */
+/**
+ * Locates the data of an engine on this host: under the engine's root and, with the containerd image store, also under
+ * containerd's root.
+ */
 final class EngineDataDirectories {
 
     private static final String CONTAINERDS_STORE = "io.containerd.snapshotter.v1";
-    /** An engine that starts a containerd of its own writes this beside its socket. */
+    /** An engine that starts its own containerd writes this file next to containerd's socket. */
     private static final String OWN_CONFIG = "containerd.toml";
     private static final Path CONFIG = Path.of("/etc/containerd/config.toml");
     private static final Pattern ROOT = Pattern.compile("(?m)^\\s*root\\s*=\\s*[\"']([^\"']+)[\"']");
@@ -24,7 +27,7 @@ final class EngineDataDirectories {
 
     private EngineDataDirectories() {}
 
-    /** Those that this process sees. */
+    /** Returns the data directories that are visible to this process. */
     static List<Path> directories(Info engine) {
         List<Path> directories = new ArrayList<>();
         Optional.ofNullable(engine.getDockerRootDir()).map(Path::of).ifPresent(directories::add);
@@ -44,7 +47,7 @@ final class EngineDataDirectories {
             Matcher root = ROOT.matcher(Files.readString(Files.exists(config) ? config : CONFIG));
             return root.find() ? Path.of(root.group(1)) : DEFAULT_ROOT;
         } catch (IOException e) {
-            return DEFAULT_ROOT; // Without a file all is as by default.
+            return DEFAULT_ROOT; // Without a configuration file, the defaults apply.
         }
     }
 }

@@ -11,29 +11,29 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What an engine says of a container's health. One that hangs, or has no containerd for a while, counts checks as failed that it could not make.
+ * A container's health as the engine reports it. An engine that hangs, or temporarily loses containerd, counts checks
+ * that it could not run as failed.
  *
- * @param said
- *            in its own words
- * @param unfinished
- *            the start of the last check, if the container is unhealthy by one that came to no end of its own
+ * @param reported the health according to the engine
+ * @param incompleteCheckStart the start of the last check, if the container is unhealthy and that check did not exit by
+ *     itself
  */
 record EngineHealthStatus(ContainerHealth said, Optional<Instant> unfinished) {
 
-    /** Of an engine's own default where the check says nothing. */
+    /** The engine's default for a check that sets no retries. */
     private static final int DEFAULT_RETRIES = 3;
     private static final int NO_EXIT_CODE = -1;
-    /** As everything in a container is when its program ends. */
+    /** The exit code of every process left in a container when its main process exits. */
     private static final long KILLED = 137;
-    /** What the engine says of a check that began when the container had ended. */
+    /** The engine's output for a check that started after the container had exited. */
     private static final String NOT_RUN = "cannot exec in a stopped";
 
-    /** Of a program that nobody checks, and which has not begun with its work. */
+    /** The status of a container without a health check that is not listening on a port yet. */
     static final EngineHealthStatus BEGINNING = new EngineHealthStatus(new ContainerHealth.Starting(), Optional.empty());
 
     /**
-     * The engine also says `unhealthy` when it does not check any more, since the container was paused or has ended: only as
-     * many failures as are allowed make it true.
+     * Interprets an inspect response. The engine also reports {@code unhealthy} when it has stopped checking a paused
+     * or exited container, so that status counts only if the failing streak has reached the retries.
      */
     static EngineHealthStatus of(InspectContainerResponse answer) {
         HealthState health = answer.getState().getHealth();
@@ -52,10 +52,9 @@ record EngineHealthStatus(ContainerHealth said, Optional<Instant> unfinished) {
     }
 
     /**
-     * Whether it tells of the program, and not of the engine.
+     * True if the status reflects the container rather than a failure of the engine.
      *
-     * @param able
-     *            when the engine is known to have been able to make checks
+     * @param responsiveAt a time at which the engine was known to be able to run checks
      */
     boolean isCertain(Instant able) {
         return unfinished.filter(began -> !began.isAfter(able)).isEmpty();
@@ -78,7 +77,10 @@ record EngineHealthStatus(ContainerHealth said, Optional<Instant> unfinished) {
                 .map(Instant::parse);
     }
 
-    /** Of the last check, but for the one during which the container was stopped, which could say nothing. */
+    /**
+     * Returns the output of the last check, skipping checks without useful output that were aborted because the
+     * container stopped.
+     */
     private static String lastOutput(HealthState health) {
         return log(health).reversed().stream()
                 .filter(check -> !(wasCut(check) && (output(check).isBlank() || output(check).contains(NOT_RUN))))

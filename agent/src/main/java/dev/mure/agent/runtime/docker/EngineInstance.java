@@ -10,19 +10,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The present run of an engine.
+ * The current run of an engine.
  *
- * @param since
- *            its start, by the engine's clock
+ * @param startedAt the engine's start time, by its own clock
  */
 record EngineInstance(Instant since) {
 
     private static final Logger log = LoggerFactory.getLogger(EngineInstance.class);
 
-    /** An engine does not say when it was started, but it makes this network anew each time, unless containers outlived its restart. */
+    /**
+     * An engine does not report its start time, but it recreates this network at each start, unless containers survived
+     * the restart.
+     */
     private static final String DEFAULT_NETWORK = "bridge";
 
-    /** Empty for an engine without that network, or behind a proxy that does not let us ask for it. */
+    /**
+     * Returns the current run; empty for an engine without the default network, or behind a proxy that forbids listing
+     * networks.
+     */
     static Optional<EngineInstance> of(EngineConnection engine, Duration limit)
             throws ContainerRuntimeException, InterruptedException {
         try {
@@ -39,11 +44,11 @@ record EngineInstance(Instant since) {
     }
 
     /**
-     * Whether a container ended before: with the last run, or with the machine, and not by itself. Its exit code says nothing then: that of a
-     * server which was asked to end is 0, and so is any after a power loss.
+     * True if a container exited before this run started, and therefore terminated with the previous run or with the
+     * host rather than by itself. Its exit code is then meaningless: a server that was asked to stop exits with 0, and
+     * after a power loss every exit code is 0.
      *
-     * @param now
-     *            a run that begins later tells of a clock that was put back, and of nothing else
+     * @param now the current time; a start after it only means that the clock was set back
      */
     boolean beganAfter(Instant end, Instant now) {
         return end.isBefore(since) && !since.isAfter(now);

@@ -19,11 +19,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Mounts as the engine's API has them. Never its older way to say them, `Binds`: that makes an empty directory of a source that is not there.
+ * Translates mounts to the engine's {@code Mounts} API. Never uses the legacy {@code Binds}, which creates an empty
+ * directory for a missing source.
  */
 final class EngineMounts {
 
-    /** Since when the API has what older engines pass over without a word: of a subpath they mount the whole volume. */
+    /**
+     * The minimum API version of options that older engines silently ignore. For example, they mount the whole volume
+     * instead of a subpath.
+     */
     private static final Map<String, ApiVersion> SINCE = new TreeMap<>(Map.of(
             "container.mounts.bind_options.create_mountpoint", new ApiVersion(1, 42),
             "container.mounts.bind_options.read_only_non_recursive", new ApiVersion(1, 44),
@@ -32,7 +36,7 @@ final class EngineMounts {
 
     private EngineMounts() {}
 
-    /** What an engine does not know. */
+    /** Returns the mount options that an engine does not support. */
     static List<String> unsupported(Optional<ApiVersion> engine) {
         return SINCE.entrySet()
                 .stream()
@@ -41,7 +45,7 @@ final class EngineMounts {
                 .toList();
     }
 
-    /** Of that what a container asks for. */
+    /** Returns the first unsupported mount option that a container uses. */
     static Optional<String> firstUnsupported(Optional<ApiVersion> engine, ContainerSpec spec) {
         var asked = NewFields.in(spec).names();
         return unsupported(engine).stream()
@@ -67,7 +71,10 @@ final class EngineMounts {
         };
     }
 
-    /** What the library has no words for; it only lets those be read that came from an engine. */
+    /**
+     * Adds bind options that the Docker library lacks. The library's own raw values are read-only and come only from
+     * engine responses.
+     */
     private static final class BindWords extends com.github.dockerjava.api.model.BindOptions {
 
         private static final long serialVersionUID = 1L;
@@ -80,7 +87,7 @@ final class EngineMounts {
         }
     }
 
-    /** The same of volumes. */
+    /** Adds volume options that the Docker library lacks. */
     private static final class VolumeWords extends com.github.dockerjava.api.model.VolumeOptions {
 
         private static final long serialVersionUID = 1L;

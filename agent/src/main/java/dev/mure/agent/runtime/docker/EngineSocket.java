@@ -7,29 +7,33 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** The engine's socket, as containers ask for it. */
+/** Recognizes and replaces containers' mounts of the engine's socket. */
 public final class EngineSocket {
 
-    /** How the socket of a node calls itself beside the engine: it is none to run containers with. */
+    /**
+     * The name that a node's Docker socket reports in {@code /version}. Such a socket must not be used as the engine.
+     */
     public static final String OF_A_NODE = "Mure";
 
     private static final Set<String> USUAL = Set.of("/var/run/docker.sock", "/run/docker.sock");
 
     private EngineSocket() {}
 
-    /** Whether a bind mount of this is to lead to the engine. */
+    /** True if a bind mount's source is a standard path of the engine's socket. */
     public static boolean isMeant(String source) {
         return USUAL.contains(source);
     }
 
-    /** Whether it is a manager or an agent that says this of itself. */
+    /** True if the version response comes from a Mure manager or agent. */
     static boolean isOfANode(Version version) {
         return (version.getPlatform() != null && OF_A_NODE.equals(version.getPlatform().getName()))
                 || (version.getComponents() != null
                         && version.getComponents().stream().anyMatch(part -> OF_A_NODE.equals(part.getName())));
     }
 
-    /** @param node the socket that they get instead */
+    /**
+     * @param nodeSocket the socket to mount instead of the engine's
+     */
     static ContainerSpec replaced(ContainerSpec spec, Supplier<Path> node) {
         ContainerSpec.Builder changed = spec.toBuilder();
         for (Mount.Builder mount : changed.getMountsBuilderList()) {

@@ -17,24 +17,25 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The volumes that an engine has. */
+/** Lists and validates an engine's volumes. */
 record EngineVolumes(EngineConnection engine) {
 
     private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
-    /** As many as a manager is told of. */
+    /** Maximum number of volumes that are reported to a manager. */
     private static final int MOST = 10_000;
     private static final int NOT_FOUND = 404;
     private static final String LATEST = ":latest";
     private static final Pattern NAMELESS = Pattern.compile("[0-9a-f]{64}");
 
-    /** Whether the engine made the name up. */
+    /** True if the engine generated the name. */
     static boolean isNameless(String name) {
         return NAMELESS.matcher(name).matches();
     }
 
     /**
-     * Refuses a volume that is there with another driver or other options than a task wants: the engine would pass over them without a word.
-     * A task that says none takes what there is, and so does one whose revision has been here with it, as those of older agents may have.
+     * Rejects an existing volume whose driver or options differ from the task's, because the engine would silently
+     * ignore the difference. Accepts any existing volume if the task specifies no driver, or if the task's revision has
+     * already used the volume on this host, as it may have under an older agent.
      */
     void requireAsWanted(ContainerRequest request) throws ContainerRuntimeException, InterruptedException {
         for (Mount mount : request.spec().getMountsList()) {
@@ -54,7 +55,7 @@ record EngineVolumes(EngineConnection engine) {
         }
     }
 
-    /** For example {@code device=/a, not device=/b}; empty if there is none. */
+    /** Describes the mismatch, for example {@code device=/a, not device=/b}; empty if there is none. */
     static Optional<String> difference(VolumeDriver wanted, InspectVolumeResponse there) {
         String driver = Objects.requireNonNullElse(there.getDriver(), "");
         if (!wanted.getName().isEmpty() && !plain(wanted.getName()).equals(plain(driver))) {
@@ -104,7 +105,7 @@ record EngineVolumes(EngineConnection engine) {
         }
     }
 
-    /** The names that somebody gave. */
+    /** Returns the names of all volumes that are not anonymous. */
     List<String> named() throws ContainerRuntimeException, InterruptedException {
         try {
             List<InspectVolumeResponse> all = engine.call("list volumes", ASK_LIMIT,

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What a container has of its machine, with the words for which the library has only fixed lists: log drivers and capabilities. */
+/**
+ * A container's host configuration that accepts arbitrary log drivers and capabilities, for which the Docker library
+ * has only fixed enums.
+ */
 final class ExtendedHostConfig extends HostConfig {
 
     private static final long serialVersionUID = 1L;
@@ -27,10 +30,9 @@ final class ExtendedHostConfig extends HostConfig {
     }
 
     /**
-     * Says how output is kept.
+     * Configures logging.
      *
-     * @param bounds
-     *            with which logs don't fill the disk, where they would; what the task asks for comes first
+     * @param logRotation limits for logs that would otherwise fill the disk; the task's own options take precedence
      */
     void logTo(LogDriver driver, Optional<LogConfig> bounds) {
         boolean toFile = driver.getName().isEmpty() || driver.getName().equals(JSON_FILE);

@@ -10,17 +10,19 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Waits for news of containers' health, and blames no program for checks that the engine could not make. */
+/**
+ * Waits for changes of a container's health, without blaming the container for checks that the engine could not run.
+ */
 final class HealthWatcher {
 
     private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
-    /** How long news of a container's health may have got lost. */
+    /** Bounds how long a health change goes unnoticed if its event is lost. */
     private static final Duration LOOK = Duration.ofSeconds(30);
-    /** A program that begins with its work is no news of the engine's. */
+    /** Short, because the engine sends no event when a process starts listening. */
     private static final Duration START_LOOK = Duration.ofMillis(100);
-    /** Nor is one more check that fails. */
+    /** Short, because the engine sends no event when a further check fails. */
     private static final Duration DOUBT_LOOK = Duration.ofMillis(500);
-    /** What the engine says when containerd has answered, and its machine lacks the program that lists processes. */
+    /** Prefix of the engine's error if containerd has responded but the host lacks {@code ps}. */
     private static final String NO_LIST = "ps: ";
     private static final int SERVER_ERROR = 500;
 
@@ -28,7 +30,7 @@ final class HealthWatcher {
     private final ContainerEvents events;
     private final Look look;
 
-    /** Asks for a container as it is now. */
+    /** Inspects the current state of a container. */
     @FunctionalInterface
     interface Look {
         ContainerInspection at(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
@@ -40,7 +42,7 @@ final class HealthWatcher {
         this.look = look;
     }
 
-    /** Waits until it is another one than {@code seen}; empty when the container does not run. */
+    /** Waits until the health differs from {@code lastSeen}; empty if the container is not running. */
     Optional<ContainerHealth> await(ContainerRef container, ContainerHealth seen) throws ContainerRuntimeException, InterruptedException {
         Instant able = Instant.MAX;
         try (ContainerEvents.Subscription news = events.subscribe(container.id())) {
@@ -69,13 +71,13 @@ final class HealthWatcher {
         }
     }
 
-    /** Has the engine do what it can't without containerd; returns its own time. */
+    /** Verifies that containerd responds, with a call that depends on it, and returns the engine's current time. */
     private Instant requireContainerd(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
             engine.run("list processes of " + container.id(), ASK_LIMIT,
                     docker -> docker.topContainerCmd(container.id()).exec());
         } catch (Refused e) {
-            // A proxy before the engine may not let us ask for that.
+            // A proxy in front of the engine may forbid this call.
             if (e.status() >= SERVER_ERROR && !e.reason().startsWith(NO_LIST)) {
                 throw EngineErrors.infrastructure(e);
             }

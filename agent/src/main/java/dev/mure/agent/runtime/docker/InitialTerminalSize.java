@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The size that a command's terminal has when the command looks at it for the first time. Older engines can only change it afterwards,
- * which is too late for most; so the container's own shell sets it and becomes the command. Where there is none it stays late.
+ * Ensures that a command's terminal has the right size from the start. Older engines can only resize it afterwards,
+ * which is too late for most commands, so the container's shell sets the size and then execs the command. In a
+ * container without a shell the size is still set late.
  */
 final class InitialTerminalSize {
 
@@ -25,12 +26,12 @@ final class InitialTerminalSize {
 
     private InitialTerminalSize() {}
 
-    /** Whether an engine takes it with the order to start. */
+    /** True if the engine accepts the size in the exec start request. */
     static boolean isKnownTo(Optional<ApiVersion> version) {
         return version.filter(spoken -> spoken.has(SINCE)).isPresent();
     }
 
-    /** What to run for a command. */
+    /** Returns the command line to execute, wrapped in a shell if necessary. */
     static List<String> words(EngineConnection engine, String container, TaskCommand command)
             throws Refused, ContainerRuntimeException, InterruptedException {
         TerminalSize size = command.getTerminal();

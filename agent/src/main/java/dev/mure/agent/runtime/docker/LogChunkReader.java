@@ -20,16 +20,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A log as the engine sends it with times and details: frames of stream number, length and piece. The log of a container with a terminal
- * has lines without frames.
+ * Parses a log that the engine sends with timestamps and details: frames of stream number, length and chunk. The log of
+ * a container with a terminal consists of unframed lines.
  */
 final class LogChunkReader {
 
     private static final int HEADER_BYTES = 8;
     private static final int ERROR_OUTPUT = 2;
-    /** At which the engine cuts lines. */
+    /** Length at which the engine splits lines into chunks. */
     private static final int CUT_BYTES = 16 << 10;
-    /** With what stands before its text. */
+    /** Includes the timestamp and details that precede the text. */
     private static final int MAX_PIECE_BYTES = 1 << 20;
 
     private final PushbackInputStream in;
@@ -40,7 +40,7 @@ final class LogChunkReader {
         this.in = new PushbackInputStream(in, HEADER_BYTES);
     }
 
-    /** The next piece; empty at the end of the log. */
+    /** Returns the next chunk; empty at the end of the log. */
     Optional<LogLine> next() throws IOException {
         if (!known) {
             byte[] header = in.readNBytes(HEADER_BYTES);
@@ -54,7 +54,7 @@ final class LogChunkReader {
         return framed ? frame() : line();
     }
 
-    /** Whether something more can be read without a wait. */
+    /** True if more input can be read without blocking. */
     boolean hasMore() throws IOException {
         return in.available() > 0;
     }
@@ -75,7 +75,7 @@ final class LogChunkReader {
         return Optional.of(parse(piece, piece.length, header[0] == ERROR_OUTPUT));
     }
 
-    /** Behind a piece without an end the next one begins at once. */
+    /** Reads an unframed chunk. A chunk of a split line has no terminator; the next chunk follows immediately. */
     private Optional<LogLine> line() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         int blanks = 0;
@@ -93,7 +93,7 @@ final class LogChunkReader {
                 : Optional.of(parse(line.toByteArray(), line.size(), false));
     }
 
-    /** `TIME DETAILS TEXT`, the details without blanks and often empty. */
+    /** Parses {@code TIME DETAILS TEXT}; the details contain no spaces and are often empty. */
     private static LogLine parse(byte[] piece, int length, boolean error) throws IOException {
         int time = indexOf(piece, 0);
         int details = indexOf(piece, time + 1);
@@ -122,7 +122,7 @@ final class LogChunkReader {
         return -1;
     }
 
-    /** `KEY=VALUE,…`, each escaped as in an address. */
+    /** Parses {@code KEY=VALUE,…}, with URL-encoded keys and values. */
     private static List<Label> details(String text) {
         List<Label> details = new ArrayList<>();
         for (String pair : text.isEmpty() ? new String[0] : text.split(",")) {

@@ -10,19 +10,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The engine's format for the two output streams of a container: frames of stream number, length, bytes. A container with a terminal has
- * only one, without frames.
+ * Decodes the engine's multiplexed format for a container's two output streams: frames of stream number, length and
+ * payload. A container with a terminal has a single, unframed stream.
  */
 final class LogFrameDecoder {
 
     private static final int STREAM_BYTES = 4;
-    /** The engine's own words, with which it ends what it can't go on with. */
+    /** The stream number of an error from the engine itself, which terminates the log. */
     private static final int ENGINE = 3;
     private static final int MAX_BYTES = 4 << 20;
 
     private LogFrameDecoder() {}
 
-    /** All lines in the order in which they were written; stops at 4 MiB. */
+    /** Returns all lines in the order in which they were written, up to 4 MiB. */
     static List<String> lines(InputStream output) throws IOException {
         byte[] first = output.readNBytes(STREAM_BYTES);
         InputStream whole = new SequenceInputStream(new ByteArrayInputStream(first), output);
@@ -30,13 +30,13 @@ final class LogFrameDecoder {
         return new String(text, StandardCharsets.UTF_8).lines().toList();
     }
 
-    /** Whether these are the first bytes of a frame. */
+    /** True if the bytes are the start of a frame header. */
     static boolean isStream(byte[] header) {
         return header.length >= STREAM_BYTES && header[0] >= 0 && header[0] <= ENGINE && header[1] == 0
                 && header[2] == 0 && header[3] == 0;
     }
 
-    /** Whether a frame with these first bytes is not of the container. */
+    /** True if the header starts an error frame of the engine rather than container output. */
     static boolean isEngines(byte[] header) {
         return header[0] == ENGINE;
     }
@@ -49,7 +49,7 @@ final class LogFrameDecoder {
             if (stream.length < STREAM_BYTES || isEngines(stream)) {
                 break;
             }
-            // Unsigned, as the engine writes it; more than there is room for is not even read.
+            // The length is unsigned; bytes beyond the limit are not read.
             long length = Integer.toUnsignedLong(data.readInt());
             text.write(data.readNBytes((int) Math.min(length, MAX_BYTES - text.size())));
         }

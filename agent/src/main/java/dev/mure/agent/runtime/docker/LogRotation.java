@@ -7,25 +7,25 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What containers are made with so that their logs don't fill the disk. An engine tells how it keeps logs only by a container that was
- * made without a wish, and it can't be told otherwise until it is restarted.
+ * The log configuration that keeps containers' logs from filling the disk. An engine reveals its default log
+ * configuration only through a container created without one, and the default cannot change until the engine restarts.
  *
- * @param losses
- *            how often the engine had been out of reach when it was asked
- * @param config
- *            empty where the engine bounds logs itself
+ * @param outages the engine's outage count when the default was detected
+ * @param config empty if the engine limits logs itself
  */
 record LogRotation(int losses, Optional<LogConfig> config) {
 
     static final LogRotation UNKNOWN = new LogRotation(-1, Optional.empty());
 
-    /** The library has two constants for it. */
+    /** Compared as a string, because the Docker library has two constants for this driver. */
     private static final String JSON_FILE = LogConfig.LoggingType.JSON_FILE.getType();
     private static final String MAX_SIZE = "max-size";
     private static final LogConfig BOUNDED = new LogConfig(LogConfig.LoggingType.JSON_FILE, Map.of(MAX_SIZE,
             Long.toString(LogRetention.FILE_BYTES), "max-file", Integer.toString(LogRetention.FILES)));
 
-    /** @param given what a container got that asked for nothing */
+    /**
+     * @param engineDefault the log configuration of a container that was created without one
+     */
     static LogRotation of(int losses, LogConfig given) {
         boolean endless = given.getType() != null && JSON_FILE.equals(given.getType().getType())
                 && !Objects.requireNonNullElse(given.getConfig(), Map.<String, String>of()).containsKey(MAX_SIZE);

@@ -21,12 +21,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a server without a health check has still to begin with its work. In a network others find it by name as soon as it counts as running, and
- * most programs take a moment until they listen. Only images that expose a port are taken for servers. A port that is exposed
- * merely because it is published in host mode does not count: such a program may wait for its own name before it listens.
+ * Detects whether a server without a health check is not listening yet. In a network its name resolves as soon as it
+ * counts as running, and most servers need a moment before they listen. Only images that expose a port are treated as
+ * servers. A port that is exposed merely because it is published in host mode does not count, because such a process
+ * may wait for its own name to resolve before it listens.
  *
- * @param proc
- *            where the engine's machine shows its processes
+ * @param proc the {@code /proc} directory of the engine's host
  */
 record PortReadinessProbe(Path proc, Images images) {
 
@@ -42,10 +42,12 @@ record PortReadinessProbe(Path proc, Images images) {
                 .map(ContainerConfig::getExposedPorts).orElse(null));
     }
 
-    /** Then it counts as running, whatever it does. */
+    /** Time after which a container counts as running even if it is not listening. */
     static final Duration LIMIT = Duration.ofSeconds(10);
     private static final Set<String> ENGINES_OWN = Set.of("bridge", "host", "none");
-    /** Of a socket that listens at an address that others reach: the engine's name server is at one of loopback. */
+    /**
+     * Matches a socket that listens on a non-loopback address. The engine's embedded name server listens on loopback.
+     */
     private static final Pattern LISTENS =
             Pattern.compile("(?m)^ *\\d+: (?!.{6}7F:)(?!0{24}01000000:)[0-9A-F]+:[0-9A-F]{4} [0-9A-F:]+ 0A ");
 
@@ -74,7 +76,7 @@ record PortReadinessProbe(Path proc, Images images) {
                 && Arrays.stream(exposed).anyMatch(port -> port.getProtocol() != InternetProtocol.UDP);
     }
 
-    /** Where nobody can say, nobody has to wait. */
+    /** True if the process listens, or if that cannot be determined, so that the task is not delayed. */
     private boolean listens(long pid) {
         Path net = proc.resolve(Long.toString(pid)).resolve("net");
         try {

@@ -10,15 +10,21 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Whom this machine knows as root of an engine's containers: somebody else with `userns-remap`, and their other users follow him. */
+/**
+ * The host user and group that root in an engine's containers maps to. With {@code userns-remap} they are not 0, and
+ * all other container ids are offset by them.
+ */
 record RemappedRoot(int uid, int gid) {
 
-    /** Of most engines. */
+    /** For an engine without {@code userns-remap}. */
     static final RemappedRoot OURS = new RemappedRoot(0, 0);
 
     private static final Pattern DIRECTORY = Pattern.compile(".*/([0-9]{1,9})\\.([0-9]{1,9})");
 
-    /** Empty if the engine's containers can't have files of ours: one that is not root itself has another `/run`. */
+    /**
+     * Returns the engine's mapping; empty if its containers cannot use the agent's files, as with a rootless engine,
+     * which has its own {@code /run}.
+     */
     static Optional<RemappedRoot> of(Info engine) {
         if (EngineCapabilities.isRootless(engine)) {
             return Optional.empty();
@@ -27,14 +33,14 @@ record RemappedRoot(int uid, int gid) {
         if (options.stream().noneMatch(option -> option.contains("name=userns"))) {
             return Optional.of(OURS);
         }
-        // Such an engine keeps its data in a directory that it calls after that user.
+        // Such an engine names its data directory after the remapped uid and gid.
         Matcher directory = DIRECTORY.matcher(Objects.requireNonNullElse(engine.getDockerRootDir(), ""));
         return directory.matches()
                 ? Optional.of(new RemappedRoot(Integer.parseInt(directory.group(1)), Integer.parseInt(directory.group(2))))
                 : Optional.empty();
     }
 
-    /** Files with the owners that containers see as the given ones. */
+    /** Offsets the files' owners, so that containers see the requested uid and gid. */
     Map<String, Entry> owning(Map<String, Entry> files) {
         Map<String, Entry> owned = new LinkedHashMap<>();
         files.forEach((path, file) -> owned.put(path,

@@ -20,20 +20,23 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Secrets as variables of a container's program. The engine would write variables to its disk, and into images that are made of the
- * container; so a small program of ours is the container's entrypoint, which reads them and becomes what the image or the spec wanted.
+ * Exposes secrets as environment variables of a container's process. The engine would write variables to its disk and
+ * into images committed from the container, so a small launcher becomes the entrypoint instead: it reads the secrets
+ * and execs the original command.
  *
- * @param program
- *            on this machine, where programs may be run: not in our memory
+ * @param executable the launcher on this host; not stored in the tmpfs, which forbids execution
  */
 record SecretEnvLauncher(BundledExecutable program) {
 
-    /** Where containers have the program. */
+    /** The launcher's path in containers. */
     static final String PROGRAM = "/run/mure-with-secrets";
-    /** Where containers have the secrets that become variables. */
+    /** The directory in containers with the secrets that become variables. */
     static final String DIRECTORY = "/run/mure-variables";
 
-    /** In that directory, for this machine's processor; empty if there is none for it. */
+    /**
+     * Returns the launcher for this host's architecture, to be installed in the directory; empty if none is bundled for
+     * the architecture.
+     */
     static Optional<SecretEnvLauncher> in(Path directory) throws IOException {
         try (InputStream resource =
                 SecretEnvLauncher.class.getResourceAsStream("with-secrets-" + System.getProperty("os.arch"))) {
@@ -44,7 +47,10 @@ record SecretEnvLauncher(BundledExecutable program) {
         }
     }
 
-    /** What a container would run without us, which the image says where the spec does not. */
+    /**
+     * Returns the command that the container would run without the launcher, with the image's defaults where the spec
+     * sets none.
+     */
     static List<String> command(ContainerSpec spec, ContainerConfig image) throws ContainerRuntimeException {
         List<String> command = new ArrayList<>(spec.getCommandList());
         boolean imagesOwn = command.isEmpty();
@@ -58,7 +64,7 @@ record SecretEnvLauncher(BundledExecutable program) {
         return command;
     }
 
-    /** Where it is on this machine, for containers to run. */
+    /** Installs the launcher if necessary, and returns its path on this host. */
     Path installed() throws ContainerRuntimeException {
         try {
             Path installed = program.installed();
@@ -72,7 +78,7 @@ record SecretEnvLauncher(BundledExecutable program) {
         }
     }
 
-    /** Puts the program before a command. */
+    /** Mounts the launcher and makes it the entrypoint that runs the command. */
     static CreateContainerCmd wrap(CreateContainerCmd create, Path installed, List<String> command,
             List<String> variables) {
         List<String> entrypoint = new ArrayList<>(List.of(PROGRAM));

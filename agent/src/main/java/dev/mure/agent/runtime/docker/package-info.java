@@ -1,6 +1,6 @@
 /**
- * Tasks as containers of a Docker Engine on this machine, and the only package that sees the Docker library. Implements
- * {@link dev.mure.agent.runtime.ContainerRuntime}.
+ * Implements {@link dev.mure.agent.runtime.ContainerRuntime} with a Docker Engine on this host. The only package that
+ * depends on the Docker library.
  */
 @NullMarked
 package dev.mure.agent.runtime.docker;

@@ -2,7 +2,7 @@ package dev.mure.agent.runtime.process;
 
 import dev.mure.v1.PortConfig;
 
-/** A port that the task's own program listens on: nothing stands between it and the node. */
+/** A host port on which the task's process listens directly, without a proxy or port mapping. */
 record DirectPort(boolean udp, int target, int published) {
 
     static DirectPort of(PortConfig port) {

@@ -9,13 +9,12 @@ import java.util.function.IntSupplier;
 import java.util.regex.Pattern;
 
 /**
- * Where a plain process listens that others know by its target ports: several replicas run on one node, so each gets ports of its own. It
- * learns them from {@code PORT}, or {@code PORT_<target>} if there are several, of which {@code PORT} is the first.
+ * Maps the target ports of a plain process to the host ports on which it listens. Several replicas run on one node, so
+ * each needs its own ports. The process reads them from {@code PORT}; if there are several, from {@code PORT_<target>},
+ * with {@code PORT} set to the first.
  *
- * @param own
- *            its ports on this machine, by target port
- * @param variables
- *            what tells it so
+ * @param own the host ports, by target port
+ * @param variables the environment variables that give the ports to the process
  */
 record EndpointPorts(Map<Integer, Integer> own, Map<String, String> variables) {
 
@@ -23,12 +22,11 @@ record EndpointPorts(Map<Integer, Integer> own, Map<String, String> variables) {
     private static final Pattern NUMBER = Pattern.compile("[0-9]{1,5}");
 
     /**
-     * Chooses them.
+     * Chooses the host ports.
      *
-     * @param asked
-     *            the environment that the user asks for: what that says stands, and is taken for the port
-     * @param free
-     *            finds a port that nobody listens on
+     * @param userEnv the environment from the spec; a port variable that is set there takes precedence and determines
+     *     the port
+     * @param freePort supplies an unused port
      */
     static EndpointPorts choose(List<Integer> targets, Map<String, String> asked, IntSupplier free) {
         Map<Integer, Integer> own = new LinkedHashMap<>();

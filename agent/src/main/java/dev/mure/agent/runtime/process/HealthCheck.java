@@ -7,18 +7,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How a task's health is checked; as in Docker where nothing else is said.
+ * The health check settings of a task, with Docker's defaults. All times are in nanoseconds.
  *
- * @param test
- *            program and arguments; empty for no check
- * @param interval
- *            between two checks, in nanoseconds as all times here
- * @param retries
- *            failures in a row that make it unhealthy
- * @param startPeriod
- *            after the start; failures in it don't count until a check has succeeded
- * @param startInterval
- *            between two checks in the start period
+ * @param test the program and its arguments; empty for no check
+ * @param interval the time between two checks
+ * @param retries the number of consecutive failures that make the task unhealthy
+ * @param startPeriod the time after the start in which failures do not count, until a check has succeeded
+ * @param startInterval the time between two checks during the start period
  */
 record HealthCheck(List<String> test, long interval, long timeout, int retries, long startPeriod, long startInterval) {
 
@@ -30,10 +25,10 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
     private static final int DEFAULT_RETRIES = 3;
 
     /**
-     * The image's check with what the spec says instead.
+     * Returns the image's check, overridden by the spec's settings.
      *
-     * @throws ContainerRuntimeException
-     *             APPLICATION or IMAGE, whose the test is, when that is none
+     * @throws ContainerRuntimeException if the test is invalid: APPLICATION if it comes from the spec, IMAGE if from
+     *     the image
      */
     static HealthCheck of(HealthConfig spec, ImageConfig.Healthcheck image) throws ContainerRuntimeException {
         List<String> test = spec.getTestCount() > 0

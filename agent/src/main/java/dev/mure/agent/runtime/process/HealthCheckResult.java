@@ -1,4 +1,4 @@
 package dev.mure.agent.runtime.process;
 
-/** What one health check said. */
+/** The result of one health check. */
 record HealthCheckResult(boolean succeeded, String output) {}

@@ -3,23 +3,21 @@ package dev.mure.agent.runtime.process;
 import dev.mure.agent.runtime.ContainerHealth;
 
 /**
- * What the checks of a task so far mean. Immutable; the rules are Docker's.
+ * The health of a task, derived from its checks so far by Docker's rules. Immutable.
  *
- * @param failures
- *            in a row, those that don't count left out
+ * @param failures consecutive failures, excluding failures in the start period
  */
 record HealthCheckState(ContainerHealth health, int failures) {
 
-    /** Of a task that was not checked yet. */
+    /** Returns the state before the first check. */
     static HealthCheckState begun() {
         return new HealthCheckState(new ContainerHealth.Starting(), 0);
     }
 
     /**
-     * After one more check.
+     * Returns the state after one more check.
      *
-     * @param age
-     *            nanoseconds from the task's start to the check's
+     * @param ageNanos the time from the start of the task to the start of the check
      */
     HealthCheckState after(HealthCheckResult result, long age, HealthCheck check) {
         if (result.succeeded()) {
@@ -32,7 +30,7 @@ record HealthCheckState(ContainerHealth health, int failures) {
         return new HealthCheckState(more >= check.retries() ? new ContainerHealth.Unhealthy(result.output()) : health, more);
     }
 
-    /** Nanoseconds from the end of a check, or from the start, to the next check. */
+    /** Returns the time from the end of a check, or from the start of the task, to the next check. */
     long pause(long age, HealthCheck check) {
         return isStartingUp(age, check) ? check.startInterval() : check.interval();
     }

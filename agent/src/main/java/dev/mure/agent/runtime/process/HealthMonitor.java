@@ -13,7 +13,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks one running task while somebody waits for the outcome. One thread at a time waits; any may ask. */
+/**
+ * Runs the health checks of one task while a thread waits in {@link #await}. Only one thread may wait at a time; any
+ * thread may read the health.
+ */
 final class HealthMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(HealthMonitor.class);
@@ -25,21 +28,20 @@ final class HealthMonitor {
     private final List<String> detached;
 
     private volatile HealthCheckState progress;
-    // Only the waiting thread.
+    // Accessed only by the waiting thread.
     private long dueNanos;
 
     /**
-     * Checks nothing yet.
+     * Creates the monitor without running a check.
      *
-     * @param detached
-     *            the beginning of a command line that runs the rest in a session of its own
+     * @param detachPrefix the command prefix that runs a command in its own session
      */
     HealthMonitor(TaskDirectory directory, ProcessPlan plan, List<String> detached) throws IOException {
         this.directory = directory;
         this.plan = plan;
         this.detached = detached;
         this.progress = new HealthCheckState(directory.health(plan.health()), 0);
-        // Also by a restarted agent: what is overdue is done at once.
+        // The first check is scheduled from the task's start, so a restarted agent runs an overdue check immediately.
         long age = directory.ageNanos();
         this.dueNanos = System.nanoTime() + Math.max(0, progress.pause(age, plan.health()) - age);
     }
@@ -48,7 +50,7 @@ final class HealthMonitor {
         return progress.health();
     }
 
-    /** Checks until the outcome is another one; empty when the task does not run. */
+    /** Runs checks until the health differs from {@code seen}. Returns empty if the task is not running. */
     Optional<ContainerHealth> await(ContainerHealth seen) throws IOException, InterruptedException {
         while (directory.state() instanceof ContainerState.Running) {
             ContainerHealth now = progress.health();
@@ -64,7 +66,7 @@ final class HealthMonitor {
     private void check() throws IOException, InterruptedException {
         long age = directory.ageNanos();
         HealthCheckResult result = run();
-        // A check that failed because the task has just ended says nothing.
+        // Ignore the result if the task has exited, because the exit may have made the check fail.
         if (!(directory.state() instanceof ContainerState.Running)) {
             return;
         }
@@ -74,7 +76,7 @@ final class HealthMonitor {
         log.debug("Task {}: check {} -> {}", plan.taskId(), result, progress);
     }
 
-    /** In the task's environment and directory, as everything else that the task does. */
+    /** Runs the check in the task's environment and working directory, like every other process of the task. */
     private HealthCheckResult run() throws IOException, InterruptedException {
         OutputLog output = directory.checkOutput();
         List<String> command = new ArrayList<>(detached);
@@ -104,7 +106,7 @@ final class HealthMonitor {
         }
     }
 
-    /** Whatever happens to this thread meanwhile. */
+    /** Kills the group even if this thread has been interrupted, and preserves the interrupt status. */
     private static void killGroup(long group) throws IOException {
         boolean interrupted = Thread.interrupted();
         try {

@@ -17,17 +17,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an image directory's `image.json` says: the fields of an OCI image config and Docker's `Healthcheck`, at the top or below
- * `config`.
+ * The content of an image directory's `image.json`: the fields of an OCI image config and Docker's `Healthcheck`, at
+ * the top level or under `config`.
  *
- * @param directory
- *            the image's directory, absolute
- * @param env
- *            `KEY=value`
- * @param workingDir
- *            relative to the directory unless absolute; empty for the directory itself
- * @param stopSignal
- *            empty for SIGTERM
+ * @param folder the absolute path of the image's directory
+ * @param env `KEY=value` entries
+ * @param workingDir relative to the image's directory unless absolute; empty for that directory itself
+ * @param stopSignal empty for SIGTERM
  */
 record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<String> env, String workingDir,
         String stopSignal, Healthcheck healthcheck) {
@@ -82,12 +78,9 @@ record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<
             @SerializedName("Healthcheck") @Nullable Healthcheck healthcheck) {}
 
     /**
-     * The image's own check.
+     * The image's health check. All times are in nanoseconds, and 0 if unset.
      *
-     * @param test
-     *            as in Docker's image config, empty if there is none
-     * @param interval
-     *            in nanoseconds as all times here; 0 where nothing is said
+     * @param test as in Docker's image config; empty if there is none
      */
     record Healthcheck(@SerializedName("Test") List<String> test, @SerializedName("Interval") long interval,
             @SerializedName("Timeout") long timeout, @SerializedName("Retries") int retries,

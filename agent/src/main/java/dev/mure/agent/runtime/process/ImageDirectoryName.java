@@ -6,12 +6,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Names an image directory: `web:1`, `team/web:1`; without a tag it is `latest`. `docker.io/library/web:1` and `library/web:1`
- * are the same as `web:1`, as in Docker.
+ * The name of an image directory, such as `web:1` or `team/web:1`; the default tag is `latest`. As in Docker,
+ * `docker.io/library/web:1` and `library/web:1` are the same as `web:1`.
  */
 record ImageDirectoryName(String name, String tag) {
 
-    /** As Docker's; without dots at an end of a component, so that no reference leads out of the images' directory. */
+    /**
+     * Docker's syntax. A component cannot start or end with a dot, which prevents path traversal out of the images
+     * directory.
+     */
     private static final String COMPONENT = "[a-z0-9]+(?:[._-]+[a-z0-9]+)*";
     private static final Pattern REFERENCE =
             Pattern.compile("(?:docker\\.io/)?(?:library/)?(?<name>" + COMPONENT + "(?:/"

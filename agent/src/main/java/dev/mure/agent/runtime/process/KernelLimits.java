@@ -7,12 +7,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Sets what the kernel keeps of a plain process, as `ulimit` does it in a container.
+ * Applies ulimits and the OOM score adjustment to a plain process, as an engine does to a container.
  *
- * @param prlimit
- *            the program of that name
- * @param choom
- *            the same
+ * @param prlimit the path of the `prlimit` executable, if installed
+ * @param choom the path of the `choom` executable, if installed
  */
 record KernelLimits(Optional<String> prlimit, Optional<String> choom) {
 
@@ -23,7 +21,7 @@ record KernelLimits(Optional<String> prlimit, Optional<String> choom) {
         return new KernelLimits(SystemPrograms.find("prlimit"), SystemPrograms.find("choom"));
     }
 
-    /** What can't be set here. */
+    /** Returns the spec fields that cannot be applied on this host. */
     String[] missing() {
         List<String> missing = new ArrayList<>();
         if (prlimit.isEmpty()) {
@@ -35,7 +33,7 @@ record KernelLimits(Optional<String> prlimit, Optional<String> choom) {
         return missing.toArray(String[]::new);
     }
 
-    /** The beginning of a command line that runs the rest within the limits; empty if there are none. */
+    /** Returns the command prefix that runs a command with the spec's limits; empty if there are none. */
     List<String> words(ContainerSpec spec) {
         List<String> words = new ArrayList<>();
         if (spec.getOomScoreAdj() != 0 && choom.isPresent()) {

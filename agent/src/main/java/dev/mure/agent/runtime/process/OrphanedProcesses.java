@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Tasks whose directory is gone, since somebody emptied the data directory of their node: only their variables tell whose they are. */
+/**
+ * Finds and stops task processes whose task directory is gone because the node's data directory was wiped. Only their
+ * environment variables identify them.
+ */
 final class OrphanedProcesses {
 
     private static final Duration LOOK = Duration.ofMillis(50);
@@ -43,12 +46,12 @@ final class OrphanedProcesses {
 
     private OrphanedProcesses() {}
 
-    /** Those of all nodes. */
+    /** Returns the orphaned tasks of all nodes. */
     static List<NeighbourContainer> find() throws IOException {
         return processes(Stray::isOne).stream().map(Stray::container).distinct().toList();
     }
 
-    /** Asks a task to end, and kills it when it still runs after the grace. */
+    /** Sends SIGTERM to a task's processes, and SIGKILL if they still run after the grace period. */
     static void end(String taskId, Duration grace) throws IOException, InterruptedException {
         Predicate<Stray> its = stray -> stray.isOf(taskId) && stray.isOne();
         signal("TERM", processes(its));

@@ -10,17 +10,20 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** The file that a task's output goes to. The task appends; we read the end, and cut the file when it is too long. */
+/**
+ * The file that receives a task's output. The task appends to it; the agent reads its tail and rotates it when it grows
+ * too large.
+ */
 record OutputLog(Path file) {
 
     private static final int MAX_TAIL_BYTES = 256 << 10;
 
-    /** Has what was written before the last cut. */
+    /** Returns the file with the output from before the last rotation. */
     Path older() {
         return file.resolveSibling(file.getFileName() + ".1");
     }
 
-    /** The last lines, oldest first. */
+    /** Returns the last lines, oldest first. */
     List<String> tail(int lines) throws IOException {
         if (!Files.exists(file)) {
             return List.of();
@@ -30,14 +33,17 @@ record OutputLog(Path file) {
             ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(size, MAX_TAIL_BYTES));
             channel.position(size - bytes.capacity());
             while (bytes.hasRemaining() && channel.read(bytes) >= 0) {
-                // until it is full
+                // Read until the buffer is full.
             }
             List<String> all = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8).lines().toList();
             return all.subList(Math.max(0, all.size() - lines), all.size());
         }
     }
 
-    /** Moves the newest of what was written to a second file when it is too long. What is written during that moment may be lost. */
+    /**
+     * If the file is too large, copies its newest part to {@link #rotatedFile} and truncates it. Output written during
+     * the rotation may be lost.
+     */
     void cut() throws IOException {
         if (!Files.exists(file) || Files.size(file) <= LogRetention.FILE_BYTES) {
             return;
@@ -50,7 +56,7 @@ record OutputLog(Path file) {
             while (position < end) {
                 position += from.transferTo(position, end - position, to);
             }
-            // The task has the file open for appending, so that it goes on at the new end.
+            // The task opened the file in append mode, so it continues writing at the new end.
             from.truncate(0);
         }
     }

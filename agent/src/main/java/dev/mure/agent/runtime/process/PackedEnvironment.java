@@ -7,25 +7,27 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A task's environment on its way through the shell that its shim is. A shell passes on only names that it could use itself, and
- * changes some of those. So each assignment travels as the value of a plain variable, and `env` takes them out in the end: values
- * of variables are not shown to other users, as arguments would be.
+ * Carries a task's environment unchanged through the shim, which is a shell script. A shell exports only names that are
+ * valid shell identifiers, and modifies some of them. Each assignment is therefore stored as the value of a carrier
+ * variable, and `env` unpacks them at the end. Unlike arguments, the values of variables are not visible to other
+ * users.
  *
- * @param variables
- *            the environment of the shim
- * @param unpack
- *            the beginning of the command line that runs the rest in the task's environment
+ * @param variables the environment of the shim
+ * @param unpack the command prefix that runs a command in the task's environment
  */
 record PackedEnvironment(Map<String, String> variables, List<String> unpack) {
 
     private static final String CARRIER = "MURE_ENV_";
 
-    /** What a variable of the shim carries, or the variable itself. */
+    /** Returns the assignment inside a carrier variable; any other variable is returned unchanged. */
     static String unpacked(String variable) {
         return variable.startsWith(CARRIER) ? variable.substring(variable.indexOf('=') + 1) : variable;
     }
 
-    /** @param env the program of that name if it can unpack; else the shell passes on what it can */
+    /**
+     * @param env the `env` executable, if it supports unpacking; without it the variables are set directly, and the
+     *     shell may drop or modify some
+     */
     static PackedEnvironment of(ProcessPlan plan, Optional<Path> env) {
         if (env.isEmpty()) {
             return new PackedEnvironment(plan.environment(), List.of());
@@ -37,9 +39,10 @@ record PackedEnvironment(Map<String, String> variables, List<String> unpack) {
             variables.put(carrier, name + "=" + value);
             assignments.append(" ${").append(carrier).append('}');
         });
-        // By it the remains of a killed shim are found, also those that were not unpacked yet.
+        // This variable identifies the leftover processes of a killed shim, including those whose environment is still
+        // packed.
         variables.put(ProcFiles.TASK_ID_VARIABLE, plan.taskId());
-        // `env` would take a program with `=` in its path for one more assignment, `nice` does not.
+        // Run through `nice`, because `env` would treat a program path that contains `=` as another assignment.
         return new PackedEnvironment(variables, List.of(env.get().toString(), "-i", "-S", assignments.toString(),
                 env.get().resolveSibling("nice").toString(), "-n", "0"));
     }

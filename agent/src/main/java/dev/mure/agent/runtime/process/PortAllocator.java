@@ -7,8 +7,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Finds ports for tasks to listen on. They come one after the other, so that one which its task does not use yet is not given again, and from
- * a range of which the kernel takes none for outgoing connections. Agents of one machine begin at different places.
+ * Allocates ports for tasks to listen on. Ports are allocated sequentially, so that a port that its task has not bound
+ * yet is not allocated again, and from outside the kernel's ephemeral range. The starting point is random, so that
+ * agents on one host start at different ports.
  */
 final class PortAllocator {
 
@@ -17,7 +18,7 @@ final class PortAllocator {
 
     private final AtomicInteger next = new AtomicInteger(ThreadLocalRandom.current().nextInt(COUNT));
 
-    /** The next one that nobody listens on. */
+    /** Returns the next unused port. */
     int next() {
         for (int tries = 0; tries < COUNT; tries++) {
             int port = FIRST + Math.floorMod(next.getAndIncrement(), COUNT);

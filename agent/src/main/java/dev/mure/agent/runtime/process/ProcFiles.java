@@ -13,30 +13,34 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** What the kernel tells about processes below `/proc`. */
+/** Reads process information from `/proc`. */
 final class ProcFiles {
 
     static final String TASK_ID_VARIABLE = "MURE_TASK_ID";
 
     private static final Path PROC = Path.of("/proc");
-    /** Of the kernel's clock ticks as programs see them (USER_HZ), the same on all machines that Linux runs Java on. */
+    /**
+     * The length of a clock tick as seen from user space (USER_HZ), which is the same on all Linux platforms that run
+     * Java.
+     */
     private static final long NANOS_PER_TICK = 10_000_000;
-    // Fields of /proc/PID/stat that follow the name in parentheses, which may hold anything.
+    // Indexes of the /proc/PID/stat fields, counted from after the name in parentheses, which may contain any
+    // character.
     private static final int STATE = 0;
     private static final int PARENT = 1;
     private static final int SESSION = 3;
-    /** The first of four: in its own code and in the kernel's, then the same of the children that it has waited for. */
+    /** The first of four fields: user and system time of the process, then of the children that it has waited for. */
     private static final int TIMES = 11;
     private static final int START = 19;
 
     private static final long KIB = 1_024;
 
-    /** A process, and the processor time that it and its buried children have had. */
+    /** A process, with the CPU time of the process itself and of its reaped children. */
     record Counted(long pid, long parent, long session, Duration cpuTime) {}
 
     private ProcFiles() {}
 
-    /** The id of this boot of the machine. */
+    /** Returns the id of the host's current boot. */
     static String bootId() {
         try {
             return Files.readString(PROC.resolve("sys/kernel/random/boot_id")).strip();
@@ -45,19 +49,19 @@ final class ProcFiles {
         }
     }
 
-    /** When that process was started; empty if it is gone or only waits to be buried. */
+    /** Returns the start time of a process in clock ticks since boot; empty if the process is gone or a zombie. */
     static Optional<Long> startTicks(long pid) {
         return stat(pid).filter(fields -> !isDead(fields)).map(fields -> Long.parseLong(fields[START]));
     }
 
-    /** Nanoseconds since that moment of this boot; to the hundredth of a second. */
+    /** Returns the nanoseconds since a time given in clock ticks since boot, with a resolution of 10 ms. */
     static long nanosSince(long ticks) throws IOException {
         String uptime = Files.readString(PROC.resolve("uptime"));
         return Math.max(0, Math.round(Double.parseDouble(uptime.substring(0, uptime.indexOf(' '))) * 1e9)
                 - ticks * NANOS_PER_TICK);
     }
 
-    /** The living processes of that session which belong to that task, by their environment. */
+    /** Returns the live processes in a session whose environment marks them as part of the task. */
     static List<Long> members(long session, String taskId) {
         return counted().stream()
                 .filter(process -> process.session() == session)
@@ -67,7 +71,7 @@ final class ProcFiles {
                 .toList();
     }
 
-    /** All living processes. */
+    /** Returns all live processes. */
     static List<Counted> counted() {
         List<Counted> all = new ArrayList<>();
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
@@ -83,7 +87,10 @@ final class ProcFiles {
         return all;
     }
 
-    /** Of pages that processes share each has its part, so that sums are right; all of them, where the kernel does not tell. 0 if it is gone. */
+    /**
+     * Returns the proportional set size (PSS), which splits shared pages among processes so that sums are correct.
+     * Falls back to the RSS if the kernel reports no PSS. Returns 0 if the process is gone.
+     */
     static long memoryBytes(long pid) {
         return size(pid, "smaps_rollup", "Pss:").or(() -> size(pid, "status", "VmRSS:")).orElse(0L);
     }

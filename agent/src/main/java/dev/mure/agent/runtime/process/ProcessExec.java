@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A command beside a task that is a process: in the task's environment and directory, as the agent's user. It gets a terminal from the
- * program `script`.
+ * An exec command for a task of the process runtime. Runs in the task's environment and working directory, as the
+ * agent's user. The `script` executable provides the terminal.
  */
 final class ProcessExec implements RunningCommand {
 
@@ -35,7 +35,7 @@ final class ProcessExec implements RunningCommand {
 
     private static final Logger log = LoggerFactory.getLogger(ProcessExec.class);
 
-    /** Blocks until the task has ended. */
+    /** Blocks until the task has exited. */
     @FunctionalInterface
     interface TaskEnd {
         void await() throws ContainerRuntimeException, InterruptedException;
@@ -57,7 +57,7 @@ final class ProcessExec implements RunningCommand {
         threads = List.of(output, errors, Thread.ofVirtual().name("exec-task").start(() -> endWith(task)));
     }
 
-    /** One that can't be started ends at once and says why. */
+    /** Starts the command. If it cannot be started, the returned command exits immediately and outputs the reason. */
     static RunningCommand start(TaskDirectory directory, List<String> detached, TaskCommand command, TaskEnd task)
             throws ContainerRuntimeException {
         try {
@@ -101,7 +101,10 @@ final class ProcessExec implements RunningCommand {
                         command.getCommandList().stream().skip(1)).toList();
     }
 
-    /** The task's, with the variables that hold secrets, which are written down nowhere; and the command's own. */
+    /**
+     * Returns the task's environment plus the command's own variables. Reads it from /proc, because variables that hold
+     * secrets are never written to disk.
+     */
     private static Map<String, String> environment(long pid, TaskCommand command) throws IOException {
         Map<String, String> environment = new HashMap<>();
         addAll(environment, List.of(Files
@@ -153,7 +156,7 @@ final class ProcessExec implements RunningCommand {
                         : TaskOutput.newBuilder().setData(data).build());
             }
         } catch (IOException e) {
-            // It ended.
+            // The process exited.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -191,7 +194,7 @@ final class ProcessExec implements RunningCommand {
         }
     }
 
-    /** The terminal is that of what `script` started. */
+    /** Resizes the terminal of the process that `script` started. */
     private void resize(TerminalSize size) throws IOException, InterruptedException {
         for (ProcessHandle child : process.descendants().toList()) {
             Path name = Path.of("/proc", Long.toString(child.pid()), "fd", "0");
@@ -207,7 +210,7 @@ final class ProcessExec implements RunningCommand {
         }
     }
 
-    /** A container's end takes along all that runs in it. */
+    /** Kills the command when the task exits, as a container's exit kills every process in it. */
     private void endWith(TaskEnd task) {
         try {
             try {

@@ -3,16 +3,14 @@ package dev.mure.agent.runtime.process;
 import java.util.Optional;
 
 /**
- * Which process is meant, for as long as the machine exists: a number alone is given to another process some day.
+ * Identifies a process uniquely on a host. The pid alone is not enough, because pids are reused.
  *
- * @param startTicks
- *            when it was started, in clock ticks since boot
- * @param bootId
- *            the boot during which it was started
+ * @param startTicks the start time, in clock ticks since boot
+ * @param bootId the boot during which the process started
  */
 record ProcessIdentity(long pid, long startTicks, String bootId) {
 
-    /** Reads what the shim writes; empty when the text is incomplete. */
+    /** Parses the line that the shim writes; empty if the line is incomplete. */
     static Optional<ProcessIdentity> parse(String text) {
         String[] words = text.strip().split(" ", -1);
         if (!text.endsWith("\n") || words.length != 3) {

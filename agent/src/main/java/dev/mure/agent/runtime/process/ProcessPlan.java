@@ -18,24 +18,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is started for a task, fixed when it was prepared and kept in its directory.
+ * The launch configuration of a task, fixed when the task is prepared and stored in its directory.
  *
- * @param command
- *            program and arguments, not empty
- * @param environment
- *            the whole environment; nothing is inherited from the agent
- * @param directory
- *            working directory, absolute
- * @param stopSignal
- *            without `SIG`, or a number
- * @param health
- *            its check
- * @param ports
- *            what it is said to listen on
- * @param endpoints
- *            where it listens for connections that come by way of the cluster, by target port
- * @param limits
- *            the beginning of a command line that runs the rest within its limits; see {@link KernelLimits}
+ * @param command the program and its arguments; not empty
+ * @param environment the complete environment; nothing is inherited from the agent
+ * @param directory the absolute working directory
+ * @param stopSignal a name without `SIG`, or a number
+ * @param health the task's health check
+ * @param ports the host ports that the spec declares
+ * @param endpoints the host ports for connections that the cluster proxies, by target port
+ * @param limits the command prefix that applies the task's limits; see {@link KernelLimits}
  */
 record ProcessPlan(String clusterId, String nodeId, String taskId, String serviceName, long revision, int slot,
         String image,
@@ -48,7 +40,10 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
 
     private static final Pattern SIGNAL = Pattern.compile("(?:SIG)?([A-Z][A-Z0-9+-]{1,10}|[1-9][0-9]?)");
 
-    /** Plans of agents that knew neither checks nor ports lack the last four. */
+    /**
+     * The last four components are null in plans written by older agents, which supported neither health checks nor
+     * ports.
+     */
     ProcessPlan(String clusterId, String nodeId, String taskId, String serviceName, long revision, int slot,
             String image, List<String> command, Map<String, String> environment, String directory, String stopSignal,
             @Nullable HealthCheck health, @Nullable List<DirectPort> ports,
@@ -70,7 +65,9 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         this.limits = Objects.requireNonNullElse(limits, List.of());
     }
 
-    /** @param free finds a port that nobody listens on */
+    /**
+     * @param freePort supplies an unused port
+     */
     static ProcessPlan of(NodeScope scope, ContainerRequest request, ImageConfig image, Path taskDirectory,
             IntSupplier free) throws ContainerRuntimeException {
         ContainerSpec spec = request.spec();
@@ -88,14 +85,14 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
                 environment(scope, request, image, taskDirectory, endpoints.variables()), directory(spec, image),
                 stopSignal(spec, image),
                 HealthCheck.of(spec.getHealth(), image.healthcheck()),
-                // Which one a program chose for itself only it knows.
+                // Skip ports without a published number: the agent cannot find out which port the process chose.
                 request.task().getPortsList().stream().filter(port -> port.getPublishedPort() != 0)
                         .map(DirectPort::of)
                         .toList(),
                 endpoints.own(), List.of());
     }
 
-    /** The same with more variables. */
+    /** Returns a copy with additional environment variables. */
     ProcessPlan with(Map<String, String> variables) {
         if (variables.isEmpty()) {
             return this;
@@ -106,13 +103,16 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
                 stopSignal, health, ports, endpoints, limits);
     }
 
-    /** The same within limits. */
+    /** Returns a copy with the command prefix that applies limits. */
     ProcessPlan within(List<String> words) {
         return new ProcessPlan(clusterId, nodeId, taskId, serviceName, revision, slot, image, command, environment,
                 directory, stopSignal, health, ports, endpoints, words);
     }
 
-    /** Of a task of which only the name is left: it can't be started, and what runs of it can be stopped. */
+    /**
+     * Returns a placeholder for a task whose plan is lost. Such a task cannot be started, but its processes can be
+     * stopped.
+     */
     static ProcessPlan lost(String taskId) {
         return new ProcessPlan("", "", taskId, "", 0, 0, "", List.of(), Map.of(), "", "TERM", HealthCheck.NONE,
                 List.of(), Map.of(), List.of());
@@ -122,21 +122,23 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         return command.isEmpty();
     }
 
-    /** Whether the task is of that node. One whose plan is lost has nobody else: a directory of tasks is used by one node at a time. */
+    /**
+     * Returns true if the task belongs to the node. A task with a lost plan always does, because only one node at a
+     * time uses a tasks directory.
+     */
     boolean isOf(NodeScope scope) {
         return isLost() || scope.equals(new NodeScope(clusterId, nodeId));
     }
 
-    /** The working directory. */
     Path folder() {
         return Path.of(directory);
     }
 
     /**
-     * The file of a command's program, looked up in the task's own PATH.
+     * Resolves the executable of a command, using the task's own PATH.
      *
-     * @throws ContainerRuntimeException
-     *             APPLICATION, in the words of a container engine, when there is nothing that could be started
+     * @throws ContainerRuntimeException APPLICATION, with the message of a container engine, if there is no such
+     *     executable
      */
     Path program(List<String> words) throws ContainerRuntimeException {
         String name = words.getFirst();
@@ -170,7 +172,9 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, why);
     }
 
-    /** As Docker does it: an own command takes the place of entrypoint and arguments, own arguments only of the latter. */
+    /**
+     * As in Docker, the spec's command replaces both entrypoint and cmd, while the spec's arguments replace only cmd.
+     */
     private static List<String> command(ContainerSpec spec, ImageConfig image) throws ContainerRuntimeException {
         List<String> command = new ArrayList<>();
         if (spec.getCommandCount() > 0) {
@@ -201,7 +205,7 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         putAll(environment, image.env());
         environment.putAll(ports);
         putAll(environment, request.spec().getEnvList());
-        // Last: the remains of a killed shim are found by it.
+        // Set last so that it cannot be overridden: it identifies the leftover processes of a killed shim.
         environment.put(ProcFiles.TASK_ID_VARIABLE, request.taskId());
         return environment;
     }
@@ -212,7 +216,7 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
             if (equals > 0) {
                 environment.put(assignment.substring(0, equals), assignment.substring(equals + 1));
             } else if (equals < 0) {
-                environment.remove(assignment); // As Docker: a name alone takes the variable away.
+                environment.remove(assignment); // As in Docker, a name alone unsets the variable.
             }
         }
     }

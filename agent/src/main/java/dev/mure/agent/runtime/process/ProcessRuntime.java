@@ -43,62 +43,58 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks as processes of the agent's user. Each has a directory with its plan, its identity, its output and, in the end,
- * its exit code; a shell shim that outlives the agent writes the last three.
+ * Runs tasks as processes of the agent's user. Each task has a directory with its plan, its process identity, its
+ * output and finally its exit code. A shell shim that outlives the agent writes the last three.
  */
 public final class ProcessRuntime implements ContainerRuntime {
 
     private static final Logger log = LoggerFactory.getLogger(ProcessRuntime.class);
 
-    /** An init it has: the machine's. */
+    /** Includes container.init, because the host's init fills that role. */
     private static final Set<String> HONOURED = Set.of("container.image", "container.command", "container.args",
             "container.env", "container.dir", "container.user", "container.init", "container.stop_signal",
             "container.stop_grace_period", "container.health", "container.secrets", "container.configs",
             KernelLimits.ULIMITS, KernelLimits.OOM_SCORE);
-    /** Plain processes share the node's network, so they cannot be cut off from it. */
+    /** Plain processes share the host's network, so they cannot be isolated from it. */
     private static final String NO_NETWORK = "networks.target=none";
     private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
-    /** A process that is not our child can't be waited for, only looked at. */
+    /** An adopted process is not a child of this agent, so its exit has to be polled. */
     private static final Duration ADOPTED_LOOK = Duration.ofMillis(50);
     private static final Duration COMMAND_LOOK = Duration.ofMillis(5);
     private static final int COMMAND_LOOKS = 400;
-    /** What a task was promised is not written down. */
+    /** Used for tasks of other nodes, because a task's own stop grace period is not persisted. */
     private static final Duration NEIGHBOUR_GRACE = Duration.ofSeconds(10);
 
     private final Path images;
     private final Path directories;
     private final Shim shim;
     private final String version;
-    /** The beginning of a command line that runs the rest in a session of its own, as if nobody had started us. */
+    /** The command prefix that runs a command in its own session, detached from the agent. */
     private final List<String> detached;
     private final Optional<TaskFileMounts> memory;
     private final TaskOutputs logs;
     private final PortAllocator ports = new PortAllocator();
     private final KernelLimits limits = KernelLimits.ofSystem();
-    /** By task: the shims that this agent started. */
+    /** The shims that this agent started, by task id. */
     private final ConcurrentHashMap<String, Process> children = new ConcurrentHashMap<>();
-    /** By task: those whose health somebody asked for. */
+    /** The health monitors by task id, created on demand. */
     private final ConcurrentHashMap<String, HealthMonitor> monitors = new ConcurrentHashMap<>();
 
     /**
-     * Makes the directory if need be.
+     * Creates the tasks directory if necessary.
      *
-     * @param images
-     *            the directory of the images
-     * @param directories
-     *            where the tasks' directories are; one runtime at a time may use it
-     * @param version
-     *            Mure's own
+     * @param imagesDirectory the directory that contains the images
+     * @param tasksDirectory the parent of the task directories; only one runtime at a time may use it
+     * @param version the version of Mure
      */
     public ProcessRuntime(Path images, Path directories, String version) throws IOException {
         this(images, directories, version, Optional.empty());
     }
 
     /**
-     * The same with a place for secrets and configs.
+     * Creates a runtime with in-memory storage for secrets and configs.
      *
-     * @param memory
-     *            without it tasks that have some are refused
+     * @param fileMounts if empty, tasks with secrets or configs are rejected
      */
     public ProcessRuntime(Path images, Path directories, String version, Optional<TaskFileMounts> memory) throws IOException {
         this.memory = memory;
@@ -133,7 +129,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         return directory(container.taskId()).state();
     }
 
-    /** A task's output with times. */
+    /** Returns a task's timestamped output. */
     TaskLog log(ContainerRef container) throws ContainerRuntimeException {
         return logs.of(directory(container.taskId()));
     }
@@ -160,7 +156,10 @@ public final class ProcessRuntime implements ContainerRuntime {
         return held;
     }
 
-    /** Those of another node may be in the directory, if that was kept, or run on without one. */
+    /**
+     * Tasks of another node are either in the tasks directory, if that was preserved, or still run as orphans without a
+     * directory.
+     */
     @Override
     public List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException {
         List<NeighbourContainer> found = new ArrayList<>();
@@ -191,7 +190,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         }
     }
 
-    /** Processes have none. */
+    /** Plain processes have no volumes. */
     @Override
     public List<String> volumes() {
         return List.of();
@@ -255,7 +254,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         }
     }
 
-    /** Images are directories of this machine. */
+    /** Images are local directories, so there is no digest to resolve. */
     @Override
     public Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit) {
         return Optional.empty();
@@ -324,13 +323,13 @@ public final class ProcessRuntime implements ContainerRuntime {
         }
     }
 
-    /** Nobody has to ask: this runtime has no engine that could be away. */
+    /** Always false: the check is only needed while an engine is unreachable, and this runtime has no engine. */
     @Override
     public boolean isProcessOf(ContainerRef container, long pid) {
         return false;
     }
 
-    /** Nobody can do that: its shim starts a task once. */
+    /** A task cannot be restarted externally: its shim starts it only once. */
     @Override
     public boolean awaitRestart(ContainerRef container) {
         return false;
@@ -385,7 +384,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         }
     }
 
-    /** Processes have none: services with mounts are refused. */
+    /** No-op: plain processes have no volumes, and services with mounts are rejected. */
     @Override
     public void deleteVolume(String name) {
         log.debug("There is no volume {}", name);
@@ -440,7 +439,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         return lines.isEmpty() ? "" : ": " + lines.getFirst();
     }
 
-    /** Returns when the task's process has ended or the time is up. */
+    /** Blocks until the task's process has exited or the timeout has expired. */
     private void awaitEnd(String taskId, TaskDirectory directory, Duration limit) throws IOException, InterruptedException {
         Process child = children.get(taskId);
         if (child != null) {
@@ -463,9 +462,9 @@ public final class ProcessRuntime implements ContainerRuntime {
         return directory.state() instanceof ContainerState.Running;
     }
 
-    /** To the command and all that it started, as far as that stayed in its group. */
+    /** Signals the command's process group, which includes every descendant that has not left the group. */
     private static void signal(TaskDirectory directory, String signal) throws IOException, InterruptedException {
-        // A shim that an agent started in its last moment may not have come to it yet.
+        // A shim that an agent launched just before exiting may not have started the command yet.
         for (int looks = 0; directory.command().isEmpty() && runs(directory) && looks < COMMAND_LOOKS; looks++) {
             Thread.sleep(COMMAND_LOOK);
         }
@@ -475,7 +474,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         }
     }
 
-    /** A killed shim leaves its command behind. */
+    /** Kills the processes that survive when their shim is killed. */
     private static void killRemains(String taskId, TaskDirectory directory) throws IOException, InterruptedException {
         Optional<ProcessIdentity> command = directory.command().filter(ProcessIdentity::isOfThisBoot);
         if (command.isPresent() && !runs(directory)) {
@@ -485,7 +484,7 @@ public final class ProcessRuntime implements ContainerRuntime {
         }
     }
 
-    /** What was being made or removed when an earlier agent was killed. */
+    /** Deletes the task directories that an earlier agent was creating or removing when it was killed. */
     private void deleteUnfinished() throws IOException {
         try (var entries = Files.newDirectoryStream(directories, ".*")) {
             for (Path entry : entries) {

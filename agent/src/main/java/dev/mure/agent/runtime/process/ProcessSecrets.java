@@ -10,16 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How a plain process gets its secrets and configs: as files in a directory that a variable names, as systemd does it, and as variables.
+ * Delivers secrets and configs to a plain process: as files in a directory named by a variable, like systemd
+ * credentials, and as environment variables.
  *
- * @param entries
- *            what is to be in the directory
- * @param variables
- *            by their names; never written down
+ * @param entries the files of the directory
+ * @param variables the values by variable name; never written to disk
  */
 record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, String> variables) {
 
-    /** The variable that names the directory. */
     static final String DIRECTORY = "CREDENTIALS_DIRECTORY";
 
     static ProcessSecrets of(List<TaskFile> files) throws ContainerRuntimeException {
@@ -33,7 +31,7 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
                             file + ": target " + target.getName() + " is not possible for a plain process, which finds"
                                     + " it in $" + DIRECTORY + ": use a name without '/' at its beginning");
                 }
-                // Only its owner can give a file away, and the directory lets nobody else in.
+                // No owner or group is set: changing them needs privileges, and other users cannot enter the directory.
                 TaskFileMounts.Entry entry =
                         new TaskFileMounts.Entry(file.content(), Optional.empty(), Optional.empty(), target.getMode());
                 if (entries.put(target.getName(), entry) != null) {
@@ -48,7 +46,7 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
         return new ProcessSecrets(entries, variables);
     }
 
-    /** Without line ends at its end, which files have and nobody wants here. */
+    /** Returns the content as a variable value, without the trailing line breaks that files usually have. */
     private static String text(TaskFile file) throws ContainerRuntimeException {
         String text = file.content().toStringUtf8();
         if (!file.content().isValidUtf8() || text.indexOf('\0') >= 0) {
@@ -61,7 +59,7 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
         return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, why);
     }
 
-    /** Never what is in them. */
+    /** Omits the secret content. */
     @Override
     public String toString() {
         return entries.keySet() + " " + variables.keySet();

@@ -19,10 +19,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** What people do with tasks that are processes. */
+/** Provides logs and exec for tasks of the process runtime. */
 record ProcessTaskAccess(ProcessRuntime runtime, List<String> detached) implements TaskAccess {
 
-    /** While somebody follows. */
+    /** Applies while a client follows the log. */
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final int PART_BYTES = 1 << 14;
 
@@ -45,7 +45,7 @@ record ProcessTaskAccess(ProcessRuntime runtime, List<String> detached) implemen
         TaskLog.Reader reader = log.new Reader();
         sendNews(reader, cursor, sink);
         if (!cursor.isThere() && part.getAfter().getNumber() > 0) {
-            // That place was thrown away since: all that is there came later.
+            // The requested position has been rotated away, so all remaining lines are newer.
             cursor = LogCursor.at(Optional.empty(), since);
             reader = log.new Reader();
             sendNews(reader, cursor, sink);
@@ -77,7 +77,7 @@ record ProcessTaskAccess(ProcessRuntime runtime, List<String> detached) implemen
         return tail.place();
     }
 
-    /** Whether it still runs, or will. */
+    /** Indexes new output, and returns true if the task is running or has yet to start. */
     private boolean look(ContainerRef container, TaskLog log) throws IOException, ContainerRuntimeException {
         ContainerState state = runtime.state(container);
         boolean over = !(state instanceof ContainerState.Running || state instanceof ContainerState.Created);

@@ -18,12 +18,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What plain processes use. They have no control group, so a task is the processes of its command's session, and their offspring. */
+/**
+ * Measures the resource usage of plain processes. They have no cgroup, so a task consists of the processes in its
+ * command's session and their descendants.
+ */
 final class ProcessUsage {
 
     private ProcessUsage() {}
 
-    /** Goes once through all processes of the machine. */
+    /** Scans all processes of the host once. */
     static UsageSample read(ProcessRuntime runtime, List<ContainerRef> containers, Duration limit) {
         Deadline end = Deadline.in(limit);
         Map<ContainerRef, Reading> found = new HashMap<>();
@@ -50,7 +53,7 @@ final class ProcessUsage {
         }
     }
 
-    /** Some programs, PostgreSQL for one, give each child a session of its own. */
+    /** Adds descendants, because some programs, such as PostgreSQL, give each child its own session. */
     private static Set<Counted> withOffspring(List<Counted> session, Map<Long, List<Counted>> byParent) {
         Set<Counted> own = new HashSet<>();
         Deque<Counted> next = new ArrayDeque<>(session);

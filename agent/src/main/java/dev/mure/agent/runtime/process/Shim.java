@@ -19,10 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The shell script that runs a task's command and outlives the agent.
  *
- * @param detached
- *            the beginning of a command line that runs the rest in a session of its own, as if nobody had started us
- * @param env
- *            brings a task's environment through the script; see {@link PackedEnvironment}
+ * @param detachPrefix the command prefix that runs a command in its own session, detached from the agent
+ * @param env the `env` executable that unpacks a task's environment; see {@link PackedEnvironment}
  */
 record Shim(BundledExecutable script, List<String> detached, Optional<Path> env) {
 
@@ -30,7 +28,7 @@ record Shim(BundledExecutable script, List<String> detached, Optional<Path> env)
 
     private static final Duration START_LIMIT = Duration.ofSeconds(10);
 
-    /** Lies beside the directories of the tasks. */
+    /** Returns the shim whose script is installed next to the task directories. */
     static Shim in(Path directories, List<String> detached) throws IOException {
         try (InputStream text = Objects.requireNonNull(Shim.class.getResourceAsStream("shim.sh"))) {
             return new Shim(new BundledExecutable(directories.resolve("shim.sh"), text.readAllBytes()), detached,
@@ -54,7 +52,10 @@ record Shim(BundledExecutable script, List<String> detached, Optional<Path> env)
         return builder.start();
     }
 
-    /** The shim says a word when its identity is written, or ends without one. */
+    /**
+     * Waits for the line that the shim prints once its identity is written. A shim that fails exits without printing
+     * one.
+     */
     static void awaitStarted(Process process, String taskId) throws ContainerRuntimeException, InterruptedException {
         String word = TimedCall.make("start-" + taskId, START_LIMIT, () -> {
             try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {

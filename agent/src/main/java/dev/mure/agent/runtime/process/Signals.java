@@ -3,19 +3,19 @@ package dev.mure.agent.runtime.process;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
-/** Sends signals. By the shell's own `kill`, as the JDK knows only two of them and no process groups. */
+/** Sends signals with the shell's builtin `kill`, because the JDK supports only two signals and no process groups. */
 final class Signals {
 
     private static final long LIMIT_SECONDS = 10;
 
     private Signals() {}
 
-    /** To all of a process group. Nothing happens when it is gone. */
+    /** Signals a process group. No-op if the group is gone. */
     static void toGroup(String signal, long group) throws IOException, InterruptedException {
         send(signal, "-" + group);
     }
 
-    /** To one process. Nothing happens when it is gone. */
+    /** Signals one process. No-op if the process is gone. */
     static void toProcess(String signal, long pid) throws IOException, InterruptedException {
         send(signal, Long.toString(pid));
     }

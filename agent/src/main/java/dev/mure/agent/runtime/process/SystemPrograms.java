@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The programs of the system that the runtime starts tasks with. */
+/** Locates the system executables that the runtime uses to start tasks. */
 final class SystemPrograms {
 
-    /** Where a system's programs are, and the PATH of a task that says nothing else. */
+    /** The search path for system executables, and the default PATH of a task. */
     static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     private static final long LIMIT_SECONDS = 10;
@@ -19,11 +19,11 @@ final class SystemPrograms {
     private SystemPrograms() {}
 
     /**
-     * The beginning of a command line that runs the rest in a session of its own. Where `env` can do it, also with the default
-     * handling of all signals: an agent that a script started in the background ignores SIGINT and SIGQUIT, and would pass that
-     * on to tasks that are to be stopped by one of them.
+     * Returns the command prefix that runs a command in its own session. If `env` supports it, the prefix also resets
+     * all signal handlers to their defaults: an agent that a script started in the background ignores SIGINT and
+     * SIGQUIT, and tasks with one of these stop signals would inherit that.
      *
-     * @throws IOException if the system lacks `setsid`
+     * @throws IOException if `setsid` is not installed
      */
     static List<String> detached() throws IOException {
         String setsid = find("setsid").orElseThrow(
@@ -35,7 +35,9 @@ final class SystemPrograms {
                 : List.of(setsid);
     }
 
-    /** The program `env` if it can make arguments of variables, which that of BusyBox can't. */
+    /**
+     * Returns the `env` executable if it can expand variables into arguments (`-S`), which the BusyBox version cannot.
+     */
     static Optional<Path> splittingEnv() throws IOException {
         Optional<String> env = find("env");
         return env.isPresent() && succeeds(List.of(env.get(), "-i", "-S", "-- P=${PATH} true"))

@@ -21,19 +21,22 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All that is kept of one task. The shim writes to it too: see {@code shim.sh}. */
+/** The on-disk state of one task. The shim also writes to it; see {@code shim.sh}. */
 record TaskDirectory(Path path) {
 
     private static final Logger log = LoggerFactory.getLogger(TaskDirectory.class);
 
-    /** The shim writes its identity right after it made the file; when it is still incomplete then, it was killed. */
+    /**
+     * The shim writes its identity right after creating the file. If the file is still incomplete after this time, the
+     * shim was killed.
+     */
     private static final Duration IDENTITY_LIMIT = Duration.ofSeconds(5);
     private static final String PLAN = "plan.json";
     private static final String UNHEALTHY = "unhealthy";
     private static final Pattern EXIT_CODE = Pattern.compile("[0-9]{1,3}");
     private static final Pattern TASK_ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,99}");
 
-    /** That of a task among all. */
+    /** Returns the directory of a task, after validating the task id. */
     static TaskDirectory of(Path directories, String taskId) throws ContainerRuntimeException {
         if (!TASK_ID.matcher(taskId).matches()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "not a task id: " + taskId);
@@ -41,7 +44,7 @@ record TaskDirectory(Path path) {
         return new TaskDirectory(directories.resolve(taskId));
     }
 
-    /** Whether something beside them is one too. */
+    /** Returns true if an entry of the tasks directory is the directory of a task. */
     static boolean isOne(Path entry) {
         return TASK_ID.matcher(entry.getFileName().toString()).matches() && Files.isDirectory(entry);
     }
@@ -54,12 +57,12 @@ record TaskDirectory(Path path) {
         return new OutputLog(path.resolve("output.log"));
     }
 
-    /** What the last health check wrote. */
+    /** Returns the output of the last health check. */
     OutputLog checkOutput() {
         return new OutputLog(path.resolve("check.log"));
     }
 
-    /** Makes the directory with its plan, whole or not at all. */
+    /** Atomically creates the directory with its plan. */
     void create(ProcessPlan plan) throws IOException {
         Path unfinished = path.resolveSibling("." + path.getFileName() + ".new");
         delete(unfinished);
@@ -68,7 +71,7 @@ record TaskDirectory(Path path) {
         Files.move(unfinished, path, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Empty when there is no task of that name. */
+    /** Returns empty if the task does not exist. */
     Optional<ProcessPlan> plan() throws IOException {
         if (!exists()) {
             return Optional.empty();
@@ -83,7 +86,7 @@ record TaskDirectory(Path path) {
         }
     }
 
-    /** Looks whether it runs or how it ended. */
+    /** Determines whether the task is running or how it exited. */
     ContainerState state() {
         try {
             if (!exists()) {
@@ -97,7 +100,7 @@ record TaskDirectory(Path path) {
             }
             Optional<ProcessIdentity> shim = shim();
             boolean runs = shim.isPresent() ? shim.get().isAlive() : isYoung(file);
-            // Only now: it writes the exit code before it goes.
+            // Read after the liveness check, because the shim writes the exit code before it exits.
             Optional<Integer> exit = exit();
             if (exit.isPresent()) {
                 return new ContainerState.Exited(exit.get(), "");
@@ -116,17 +119,20 @@ record TaskDirectory(Path path) {
         }
     }
 
-    /** The shim that runs or ran the task; empty before its start. */
+    /** Returns the shim that runs or ran the task; empty before the start. */
     Optional<ProcessIdentity> shim() throws IOException {
         return identity(shimFile());
     }
 
-    /** The task's own first process; empty before its start. It may have ended while the shim still writes that down. */
+    /**
+     * Returns the task's main process; empty before the start. The process may have exited before the shim has recorded
+     * the exit code.
+     */
     Optional<ProcessIdentity> command() throws IOException {
         return identity(path.resolve("command"));
     }
 
-    /** Nanoseconds since the task was started; 0 before. */
+    /** Returns the nanoseconds since the task started; 0 before the start. */
     long ageNanos() throws IOException {
         Optional<ProcessIdentity> command = command();
         return command.isPresent() && command.get().isOfThisBoot()
@@ -134,13 +140,16 @@ record TaskDirectory(Path path) {
                 : 0;
     }
 
-    /** As far as it was noted: a task that is not known to be unhealthy has to show that it is healthy. */
+    /**
+     * Returns the persisted health. Only unhealthy is persisted, so any other task with a check has to pass the check
+     * again.
+     */
     ContainerHealth health(HealthCheck check) throws IOException {
         return read(path.resolve(UNHEALTHY)).<ContainerHealth>map(ContainerHealth.Unhealthy::new)
                 .orElseGet(() -> check.isNone() ? new ContainerHealth.None() : new ContainerHealth.Starting());
     }
 
-    /** Notes that the task is unhealthy, or that it is not: a restarted agent has to know why it was stopped. */
+    /** Persists whether the task is unhealthy, because a restarted agent needs to report why the task was stopped. */
     void note(ContainerHealth health) throws IOException {
         if (health instanceof ContainerHealth.Unhealthy(String output)) {
             Path unfinished = path.resolve(UNHEALTHY + ".new");
@@ -151,7 +160,7 @@ record TaskDirectory(Path path) {
         }
     }
 
-    /** Removes all of it. A crash in between leaves nothing that looks like a task. */
+    /** Deletes the directory. It is renamed first, so that a crash cannot leave a partial task behind. */
     void delete() throws IOException {
         if (exists()) {
             Path doomed = path.resolveSibling("." + path.getFileName() + ".removed");
@@ -161,7 +170,7 @@ record TaskDirectory(Path path) {
         }
     }
 
-    /** Removes a directory with what is in it, without following links. */
+    /** Deletes a directory recursively, without following links. */
     static void delete(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             return;
@@ -173,7 +182,7 @@ record TaskDirectory(Path path) {
         }
     }
 
-    /** Empty as long as it is not known, and for ever when it was lost. */
+    /** Returns empty until the exit code is written, and permanently if it was lost. */
     private Optional<Integer> exit() throws IOException {
         return read(exitFile()).map(String::strip).filter(EXIT_CODE.asMatchPredicate()).map(Integer::valueOf);
     }
@@ -186,7 +195,10 @@ record TaskDirectory(Path path) {
         return read(file).flatMap(ProcessIdentity::parse);
     }
 
-    /** Empty when there is no such file. After a power loss or on a full disk there may be anything in one, or nothing. */
+    /**
+     * Returns empty if the file does not exist. After a power loss or on a full disk, the content may be garbage or
+     * empty.
+     */
     private static Optional<String> read(Path file) throws IOException {
         try {
             return Optional.of(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));

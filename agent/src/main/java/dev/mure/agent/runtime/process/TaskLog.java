@@ -21,30 +21,30 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A task's output with times. The task writes to a file without us, so a line has the time at which somebody looked and found it. That is
- * noted in a second file, for a log that is read again has to say the same.
+ * A task's output with timestamps. The task writes directly to a file, so a line's timestamp is the time at which a
+ * poll first found it. The timestamps are stored in an index file, so that every read of the log returns the same
+ * values.
  *
- * <p>Places count from the first byte that the task ever wrote, wherever that is by now.
+ * <p>Offsets count from the first byte that the task ever wrote, across rotations.
  */
 final class TaskLog {
 
-    /** The longest piece of a line, as an engine has it. */
+    /** The maximum length of a line fragment, the same as in the Docker engine. */
     private static final int PIECE_BYTES = 16 << 10;
     private static final int LOOK_BACK_BYTES = 8 << 10;
-    /** Of the notes that a reader takes at a time: there may be one for each line. */
+    /** The amount of the index that a reader loads at a time; the index may have an entry for every line. */
     private static final int NOTES_BYTES = 4 << 10;
 
     /**
-     * What was found at one look.
+     * The output that one poll found.
      *
-     * @param end
-     *            place behind it
+     * @param end the offset after its last byte
      */
     private record Find(long end, Instant at) {}
 
     private final OutputLog output;
     private final Path times;
-    /** Place of the first byte of the output's newest file. */
+    /** The offset of the first byte of the current output file. */
     private long start;
     private Find last = new Find(0, Instant.EPOCH);
 
@@ -64,13 +64,13 @@ final class TaskLog {
         return log;
     }
 
-    /** Notes what was written since the last look. */
+    /** Indexes the complete lines written since the last poll. */
     synchronized void look() throws IOException {
         long end = end();
         note(end > last.end ? lineEnd(end) : last.end);
     }
 
-    /** Notes all that there is: the task has ended, so no line end will come. */
+    /** Indexes all remaining output: the task has exited, so an unterminated line will not be completed. */
     synchronized void finish() throws IOException {
         look();
         note(end());
@@ -90,7 +90,7 @@ final class TaskLog {
         last = found;
     }
 
-    /** All of it or, on a full disk, nothing: half a line would spoil the next one. */
+    /** Appends the whole line or, on a full disk, nothing: a partial line would corrupt the next one. */
     private void append(String line) throws IOException {
         try (FileChannel channel = FileChannel.open(times, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             long end = channel.size();
@@ -107,7 +107,9 @@ final class TaskLog {
         }
     }
 
-    /** The end of the last whole line; of a line without an end that is too long to wait for it, all of it. */
+    /**
+     * Returns the offset after the last complete line, or {@code end} if the unterminated line is too long to wait for.
+     */
     private long lineEnd(long end) throws IOException {
         long from = Math.max(last.end, end - LOOK_BACK_BYTES);
         byte[] newest = bytes(from, (int) (end - from));
@@ -119,7 +121,7 @@ final class TaskLog {
         return end - last.end >= LOOK_BACK_BYTES ? end : last.end;
     }
 
-    /** Shortens the output when it is too long. */
+    /** Rotates the output if it is too large. */
     synchronized void cut() throws IOException {
         long size = Files.exists(output.file()) ? Files.size(output.file()) : 0;
         if (size <= LogRetention.FILE_BYTES) {
@@ -137,20 +139,23 @@ final class TaskLog {
         Path unfinished = times.resolveSibling("output.times.new");
         Files.writeString(unfinished, kept);
         Files.move(unfinished, times, StandardCopyOption.ATOMIC_MOVE);
-        // What came in that moment is lost.
+        // Output written during the rotation is lost.
         last = new Find(Math.max(start, last.end), last.at);
     }
 
-    /** Reads on from where it was. */
+    /** Reads the log sequentially, continuing where the last call stopped. */
     final class Reader {
 
         private final Deque<Find> finds = new ArrayDeque<>();
         private long place;
-        /** Which notes it has taken, and of which file: that is made anew when the output is cut. */
+        /**
+         * The read position in the index file, and the start offset that identifies that file: rotation rewrites the
+         * index.
+         */
         private long timesRead;
         private long timesOf = -1;
 
-        /** The next pieces, about so many bytes of them; none when nothing more was noted. */
+        /** Returns the next line fragments, about {@code maxBytes} in total; empty if no more output is indexed. */
         List<LogLine> next(int maxBytes) throws IOException {
             synchronized (TaskLog.this) {
                 Path older = output.older();
@@ -244,7 +249,7 @@ final class TaskLog {
         return find.end + " " + ChronoUnit.MICROS.between(Instant.EPOCH, find.at) + "\n";
     }
 
-    /** After a power loss the last line may be half of one. */
+    /** Skips incomplete lines: after a power loss the last line may be truncated. */
     private static List<Find> finds(List<String> lines) {
         List<Find> finds = new ArrayList<>();
         for (String line : lines) {

@@ -11,17 +11,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The output of all tasks: notes when it came, and keeps it within its limits, whether somebody reads it or not. */
+/** Polls the output of all tasks in the background, to timestamp and rotate it even if no client reads it. */
 final class TaskOutputs implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskOutputs.class);
 
-    /** Until then a task may write more than it may leave: a quick one a gigabyte a second. */
+    /** Between polls a task can exceed the size limit, by up to a gigabyte per second if it is fast. */
     private static final Duration LOOK = Duration.ofSeconds(1);
 
     private final Path directories;
     private final ConcurrentHashMap<Path, TaskLog> logs = new ConcurrentHashMap<>();
-    /** Those whose trouble was told: on a full disk it comes back each second. */
+    /** The tasks whose error has been logged already: on a full disk the error recurs every second. */
     private final Set<Path> troubled = ConcurrentHashMap.newKeySet();
     private final Thread keeper = Thread.ofVirtual().name("process-logs").unstarted(this::run);
 
@@ -29,7 +29,7 @@ final class TaskOutputs implements AutoCloseable {
         this.directories = directories;
     }
 
-    /** Of the tasks whose directories are there, and will be. */
+    /** Starts polling all current and future task directories. */
     static TaskOutputs keep(Path directories) {
         TaskOutputs kept = new TaskOutputs(directories);
         kept.keeper.start();
@@ -40,7 +40,7 @@ final class TaskOutputs implements AutoCloseable {
         return logs.computeIfAbsent(directory.path(), _ -> open(directory));
     }
 
-    /** Its task was removed. */
+    /** Releases the state of a removed task. */
     void forget(TaskDirectory directory) {
         logs.remove(directory.path());
         troubled.remove(directory.path());

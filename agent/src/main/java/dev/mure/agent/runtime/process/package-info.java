@@ -1,7 +1,7 @@
 /**
- * Tasks as plain processes, for machines without a container engine: no isolation, only a working directory, an environment
- * and an own session per task. All state is in files, so that a restarted agent finds what runs and learns how what ended
- * ended. Implements {@link dev.mure.agent.runtime.ContainerRuntime}.
+ * Runs tasks as plain processes, for hosts without a container engine. There is no isolation: each task only gets its
+ * own working directory, environment and session. All state is in files, so that a restarted agent finds the running
+ * tasks and the exit codes of the others. Implements {@link dev.mure.agent.runtime.ContainerRuntime}.
  */
 @NullMarked
 package dev.mure.agent.runtime.process;

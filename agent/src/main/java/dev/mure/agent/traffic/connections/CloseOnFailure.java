@@ -6,7 +6,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Closes a connection between agents that breaks off, or on which something else is said than agents say. */
+/** Closes a tunnel connection on an I/O error or a protocol violation. */
 @Sharable
 public final class CloseOnFailure extends ChannelInboundHandlerAdapter {
 

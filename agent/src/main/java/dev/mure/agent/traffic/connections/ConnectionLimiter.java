@@ -6,16 +6,19 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How many connections are being passed on, and whether there is room for more. Thread-safe. */
+/** Counts the proxied connections and enforces their maximum. Thread-safe. */
 public final class ConnectionLimiter {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectionLimiter.class);
 
     private final int most;
     private int open;
-    /** Some were refused since there was last much room. */
+    /**
+     * True if connections were rejected since the count was last at most half the maximum. Suppresses repeated
+     * warnings.
+     */
     private boolean crowded;
-    /** Those whose task is still to be reached. */
+    /** The number of connections that have not reached a task yet. */
     private int seeking;
     private boolean ending;
 
@@ -23,7 +26,7 @@ public final class ConnectionLimiter {
         this.most = most;
     }
 
-    /** Answers whether there is room for one more. */
+    /** Counts a new connection. Returns false if the maximum is reached. */
     public synchronized boolean begin() {
         if (open >= most) {
             if (!crowded) {
@@ -38,12 +41,12 @@ public final class ConnectionLimiter {
         return true;
     }
 
-    /** The same, and none if no more are to begin. */
+    /** Like {@link #tryAcquire}, but also returns false during shutdown. */
     public synchronized boolean beginIfStillPossible() {
         return !ending && begin();
     }
 
-    /** One has reached its task, or none takes it. */
+    /** Records that a connection has reached its task, or has failed to reach any. */
     public synchronized void found() {
         seeking--;
         notifyAll();
@@ -62,13 +65,16 @@ public final class ConnectionLimiter {
         return open;
     }
 
-    /** No more are to begin; waits until those that have know their tasks. From then on they need nothing but themselves. */
+    /**
+     * Starts the shutdown, and waits until all accepted connections have reached their tasks. After that they depend on
+     * nothing else in the agent.
+     */
     public synchronized void finish(Duration timeout) throws InterruptedException {
         ending = true;
         await(() -> seeking == 0, timeout);
     }
 
-    /** Waits until all have ended. */
+    /** Waits until all connections have closed. */
     public synchronized void awaitEnd(Duration timeout) throws InterruptedException {
         await(() -> open == 0, timeout);
     }

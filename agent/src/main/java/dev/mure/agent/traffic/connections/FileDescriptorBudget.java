@@ -7,12 +7,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How many files and connections this process may have open, and how many of them are for what it passes on. The rest is its own: without it the agent
- * would reach neither managers nor its engine.
+ * Divides this process's file descriptor limit between proxied connections and flows. The rest is reserved for the
+ * agent, which otherwise could reach neither the managers nor its engine.
  */
 public record FileDescriptorBudget(int limit) {
 
-    /** What a shell gives where the system says nothing. */
+    /** The usual default of a shell, used if the limit cannot be read. */
     private static final int USUAL = 1024;
 
     private static final Pattern LIMIT = Pattern.compile("(?m)^Max open files +([0-9]+) ");
@@ -30,7 +30,7 @@ public record FileDescriptorBudget(int limit) {
         return new FileDescriptorBudget(limit.find() ? (int) Math.min(Long.parseLong(limit.group(1)), Integer.MAX_VALUE) : USUAL);
     }
 
-    /** Each has two ends. */
+    /** Each proxied connection uses two sockets. */
     public int connections() {
         return limit / 8 * 3;
     }

@@ -1,8 +1,11 @@
 package dev.mure.agent.traffic.connections;
 
-/** Between the handlers of a connection: that side has said all, and may still listen. */
+/** A pipeline message that signals a half-close: one side has finished sending, but may still receive. */
 public enum HalfClose {
     END,
-    /** The same of the side that ends second; only written. What it was passed on to is about to be closed. */
+    /**
+     * The half-close of the side that finishes second. Outbound only; the channel that it is written to is about to be
+     * closed.
+     */
     LAST
 }

@@ -7,7 +7,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 
-/** Turns the end of a plain socket's stream into an {@link HalfClose}, and the other way round. */
+/** Translates between the TCP half-close of a plain socket and a {@link HalfClose} message, in both directions. */
 public final class HalfCloseHandler extends ChannelDuplexHandler {
 
     @Override
@@ -20,7 +20,10 @@ public final class HalfCloseHandler extends ChannelDuplexHandler {
         }
     }
 
-    /** Behind the end there is nothing to read, and Linux' own interface fails when it is asked to. */
+    /**
+     * Suppresses reads after the end of the input: there is nothing to read, and the epoll transport fails on such a
+     * read.
+     */
     @Override
     public void read(ChannelHandlerContext context) {
         if (!((DuplexChannel) context.channel()).isInputShutdown()) {
@@ -31,7 +34,7 @@ public final class HalfCloseHandler extends ChannelDuplexHandler {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         if (message == HalfClose.END) {
-            // After all that was written before, of which the socket knows nothing yet.
+            // Shut down the output only after all earlier writes, which are still queued, have reached the socket.
             var _ = context.write(Unpooled.EMPTY_BUFFER)
                     .addListener(_ -> {
                         var _ = ((DuplexChannel) context.channel()).shutdownOutput(promise);

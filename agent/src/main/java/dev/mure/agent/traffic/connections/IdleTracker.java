@@ -8,18 +8,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Those who say nothing just now. There are only so many: whoever has kept silent longest makes room. Thread-safe. */
+/**
+ * Tracks a bounded set of members by their last activity. When the set is full, the member that has been idle longest
+ * is evicted. Thread-safe.
+ */
 public final class IdleTracker<T> {
 
     private final int limit;
-    /** With the times at which they were heard, the oldest first. */
+    /** The time of each member's last activity, oldest first. */
     private final LinkedHashMap<T, Long> heard = new LinkedHashMap<>();
 
     public IdleTracker(int limit) {
         this.limit = limit;
     }
 
-    /** It was heard just now, for the first time or again. Answers with the one that has to go. */
+    /** Records activity of a new or existing member. Returns the evicted member, if any. */
     public synchronized Optional<T> add(T member) {
         heard.putLast(member, System.nanoTime());
         return heard.size() > limit
@@ -31,7 +34,7 @@ public final class IdleTracker<T> {
         heard.remove(member);
     }
 
-    /** Lets those go that have been silent for so long. */
+    /** Removes and returns the members that have been idle for at least the timeout. */
     public synchronized List<T> takeThoseFor(Duration silence) {
         long now = System.nanoTime();
         List<T> taken = new ArrayList<>();

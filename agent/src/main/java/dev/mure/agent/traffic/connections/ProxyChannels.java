@@ -11,19 +11,21 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** How connections begin and end. Nothing here blocks. */
+/** Helpers for opening and closing proxied channels. No method blocks. */
 public final class ProxyChannels {
 
-    /** Netty's usual one makes new memory for much of what is encrypted, which costs more than the encryption. */
+    /**
+     * Netty's default allocator allocates new memory for much of the TLS traffic, which costs more than the encryption
+     * itself.
+     */
     public static final ByteBufAllocator BUFFERS = PooledByteBufAllocator.DEFAULT;
 
     private ProxyChannels() {}
 
     /**
-     * One that is still to be made.
+     * Returns the future of a connection that is yet to be established, which fails after the timeout.
      *
-     * @param loop
-     *            on which it fails when it is not made in time
+     * @param loop the event loop that runs the timeout
      */
     public static CompletableFuture<Channel> within(Duration limit, EventLoop loop) {
         CompletableFuture<Channel> connection = new CompletableFuture<>();
@@ -34,12 +36,12 @@ public final class ProxyChannels {
         return connection;
     }
 
-    /** Both sides have said all. */
+    /** Closes a connection normally, after both sides have finished sending. */
     public static void close(Channel connection) {
         var _ = connection.close();
     }
 
-    /** So that the other side can't take that for a regular end. */
+    /** Closes a connection with a TCP reset, so that the peer cannot mistake it for a normal close. */
     public static void reset(Channel connection) {
         if (connection.isOpen()) {
             connection.config().setOption(ChannelOption.SO_LINGER, 0);

@@ -19,23 +19,30 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * From which ports this node calls others. After a connection that this side ended first its port rests for a minute, and the kernel finds no other one
- * after some 28,000. But it lends one that rests to whoever names it: the other side can tell by their times what belongs to which connection.
+ * Opens outgoing connections, and works around the exhaustion of ephemeral ports. When this side closes a connection
+ * first, its port stays in TIME_WAIT for a minute, and the kernel runs out after about 28,000 ports. But it allows an
+ * explicit bind to a port in TIME_WAIT: the peer can distinguish the two connections by their TCP timestamps.
  */
 public final class SourcePorts {
 
     private static final Path RANGE = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
     private static final String USUAL_RANGE = "32768 60999";
 
-    /** Programs that name no port get none that is named here, so most are left to them. */
+    /**
+     * The kernel does not auto-assign a port that is bound explicitly here, so most of the range is left to other
+     * processes.
+     */
     private static final int NAMED_ONE_IN = 8;
 
     private static final int TRIES = 10;
 
-    /** To look for a port in vain takes the kernel a millisecond. */
+    /**
+     * The time for which explicit ports are used after an exhaustion, because each failed search for a port takes the
+     * kernel a millisecond.
+     */
     private static final Duration SCARCE = Duration.ofSeconds(5);
 
-    /** Netty has no name for it: no port is left. */
+    /** EADDRNOTAVAIL (no port is left), for which Netty has no name. */
     private static final String NONE_LEFT = "error(-99)";
 
     public static final SourcePorts OF_THIS_MACHINE = new SourcePorts(range());
@@ -53,16 +60,16 @@ public final class SourcePorts {
     }
 
     private static String range() {
-        try (BufferedReader file = Files.newBufferedReader(RANGE)) { // The kernel gives it to the first read only.
+        try (BufferedReader file = Files.newBufferedReader(RANGE)) { // The kernel returns the content only on the first read.
             return Objects.requireNonNullElse(file.readLine(), USUAL_RANGE);
         } catch (IOException e) {
             return USUAL_RANGE;
         }
     }
 
-    /** Makes a connection, from an address if the socket has one. */
+    /** Connects to the destination, from the bootstrap's local address if it has one. */
     public void connect(Bootstrap socket, InetSocketAddress to, Consumer<ChannelFuture> then) {
-        // Else nobody may name its port while that rests.
+        // Otherwise the port could not be bound explicitly while it is in TIME_WAIT.
         socket.option(ChannelOption.SO_REUSEADDR, true);
         Optional<InetAddress> from = Optional.ofNullable((InetSocketAddress) socket.config().localAddress())
                 .map(InetSocketAddress::getAddress);

@@ -11,8 +11,8 @@ import io.netty.channel.socket.nio.NioChannelOption;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Has the kernel ask on a silent connection whether the other side is still there. By itself it does so after two hours, and until then a client whose
- * cable was pulled would keep its place in a database.
+ * Enables TCP keep-alive with a short idle time. By default the kernel probes only after two hours, and until then a
+ * client whose cable was unplugged would keep its connection to a database.
  */
 @Sharable
 public final class TcpKeepAlive extends ChannelInitializer<Channel> {
@@ -20,7 +20,7 @@ public final class TcpKeepAlive extends ChannelInitializer<Channel> {
     public static final ChannelHandler NOTICED = new TcpKeepAlive();
 
     static final int SILENT_SECONDS = 60;
-    /** Together they are longer than a cable needs to be plugged in again. */
+    /** Together the probes take longer than plugging a cable back in. */
     private static final int SECONDS_BETWEEN = 15;
     private static final int QUESTIONS = 8;
 

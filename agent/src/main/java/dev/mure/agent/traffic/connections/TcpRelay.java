@@ -8,9 +8,9 @@ import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Passes on what two connections say to each other, until both have said all: each as fast as the other one listens. When one breaks off, the
- * other one is broken off as well, so that nobody takes half of something for the whole. Both belong to one event loop, on which all of this
- * happens.
+ * Relays data between two channels, with backpressure, until both have half-closed. If one fails, the other is reset,
+ * so that a truncated stream is not mistaken for a complete one. Both channels must belong to one event loop, on which
+ * all methods run.
  */
 public final class TcpRelay {
 
@@ -25,9 +25,10 @@ public final class TcpRelay {
     }
 
     /**
-     * Begins. Neither connection may have been read from in vain before.
+     * Starts relaying. No data from either channel may have been read and discarded before.
      *
-     * @return done when both have said all, and are left open; failed when they were broken off
+     * @return a future that completes when both sides have half-closed, leaving the channels open, and fails if the
+     *     channels were reset
      */
     public static CompletableFuture<Void> between(Channel one, Channel other) {
         TcpRelay relay = new TcpRelay(one, other);
@@ -60,7 +61,7 @@ public final class TcpRelay {
         }
     }
 
-    /** Hears what one of them says. */
+    /** Forwards the inbound data of one channel to the other. */
     private final class Side extends ChannelInboundHandlerAdapter {
 
         private final Channel listener;

@@ -1,4 +1,4 @@
-/** What all connections have in common: how they are tied to each other, noticed to be dead, counted and ended. */
+/** Shared building blocks for proxied connections: relaying, keep-alive, limits and closing. */
 @NullMarked
 package dev.mure.agent.traffic.connections;
 

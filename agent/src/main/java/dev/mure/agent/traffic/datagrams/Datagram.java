@@ -4,14 +4,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 
 /**
- * One of a flow, on its way between agents.
+ * A datagram of a UDP flow, as tunnelled between agents.
  *
- * @param flow
- *            its number on the connection
+ * @param flow the flow's id on the tunnel connection
  */
 public record Datagram(int flow, ByteBuf content) {
 
-    /** Of a frame, before the datagram itself. */
+    /** The size of the frame header (the flow id) that precedes the payload. */
     static final int HEAD_BYTES = Integer.BYTES;
     static final int MAX_BYTES = 0xFFFF;
 
@@ -19,12 +18,12 @@ public record Datagram(int flow, ByteBuf content) {
         return frameBytes >= HEAD_BYTES && frameBytes <= HEAD_BYTES + MAX_BYTES;
     }
 
-    /** Takes the next frame. */
+    /** Reads the next frame. */
     static Datagram read(ByteBuf in, int frameBytes) {
         return new Datagram(in.readInt(), in.readRetainedSlice(frameBytes - HEAD_BYTES));
     }
 
-    /** Passes it on, unless the other agent can't keep up: then it is lost, as on any network. */
+    /** Sends the datagram, or drops it if the other agent cannot keep up, as any network may. */
     void passOn(Channel channel) {
         if (channel.isWritable()) {
             var _ = channel.writeAndFlush(this);

@@ -2,12 +2,14 @@ package dev.mure.agent.traffic.datagrams;
 
 import io.netty.buffer.ByteBuf;
 
-/** The client or the task of a flow, for those who pass on its datagrams. Used on the flow's event loop. */
+/**
+ * One end of a UDP flow, either the client or the task, as seen by the proxy. Must be used on the flow's event loop.
+ */
 public interface FlowEndpoint {
 
-    /** Takes one, and releases it. */
+    /** Sends a datagram to this endpoint and releases the buffer. */
     void take(ByteBuf datagram);
 
-    /** The other side takes no more, and has no more to say. Again is harmless. */
+    /** Signals that the other side of the flow has closed: it neither receives nor sends any more. Idempotent. */
     void end();
 }

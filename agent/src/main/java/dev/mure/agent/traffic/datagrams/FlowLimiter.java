@@ -5,10 +5,10 @@ import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The flows that this node passes on: how many they may be, and how long one may be silent. Thread-safe. */
+/** Limits the number and the idle time of the UDP flows that this node proxies. Thread-safe. */
 public final class FlowLimiter {
 
-    /** Each has a socket, and with them go the ports from which the node calls its tasks. */
+    /** Each flow has a socket, which uses up one of the node's ephemeral ports. */
     private static final int MOST = 10_000;
     private static final Duration SILENCE = Duration.ofSeconds(60);
     private static final int MOST_EARLY_BYTES = 16 << 20;
@@ -26,7 +26,7 @@ public final class FlowLimiter {
         this.silence = silence;
     }
 
-    /** Something was said in it just now. */
+    /** Records activity on a flow. */
     void note(UdpFlow flow) {
         silent.add(flow).ifPresent(UdpFlow::closeSoon);
     }
@@ -35,12 +35,15 @@ public final class FlowLimiter {
         silent.remove(flow);
     }
 
-    /** Ends those that have been silent for too long. */
+    /** Closes the flows that have been idle for too long. */
     public void tidy() {
         silent.takeThoseFor(silence).forEach(UdpFlow::closeSoon);
     }
 
-    /** Whether there is room for a datagram that has no task yet; {@link #letGo} has to follow. */
+    /**
+     * Reserves buffer space for a datagram whose flow has no task yet. If this returns true, {@link #release} must
+     * follow.
+     */
     boolean keep(int bytes) {
         boolean room = earlyBytes.addAndGet(bytes) <= MOST_EARLY_BYTES;
         if (!room) {

@@ -4,12 +4,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 
 /**
- * The end of a flow that another agent has.
+ * A flow endpoint that is reached through a tunnel to another agent.
  *
- * @param flow
- *            its number on the connection to that agent
- * @param whenOver
- *            told when this side has no more to say
+ * @param flow the flow's id on the tunnel connection
+ * @param onClose called when the local side of the flow has closed
  */
 public record RemoteFlowEndpoint(Channel channel, int flow, Runnable whenOver) implements FlowEndpoint {
 

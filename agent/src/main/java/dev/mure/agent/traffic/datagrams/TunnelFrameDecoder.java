@@ -11,8 +11,9 @@ import io.netty.handler.codec.CorruptedFrameException;
 import java.util.List;
 
 /**
- * What the other agent says on a connection, as {@code traffic.proto} has it: a message, then bytes as they come, then an {@link HalfClose}, after
- * which the next message begins. Where flows are passed on, {@link Datagram}s come after the first message.
+ * Decodes the tunnel protocol of {@code traffic.proto}: a protobuf message, then payload bytes as they arrive, then a
+ * {@link HalfClose}, after which the next message starts. On a datagram tunnel, {@link Datagram}s follow the first
+ * message.
  */
 public final class TunnelFrameDecoder extends ByteToMessageDecoder {
 
@@ -22,20 +23,22 @@ public final class TunnelFrameDecoder extends ByteToMessageDecoder {
     private final Parser<? extends MessageLite> parser;
     private boolean begins = true;
     private boolean datagrams;
-    /** Bytes of the present frame that have not come yet. */
+    /** The bytes of the current frame that have not arrived yet. */
     private int missing;
 
-    /** @param parser of the messages */
+    /**
+     * @param parser the parser of the protobuf messages
+     */
     public TunnelFrameDecoder(Parser<? extends MessageLite> parser) {
         this.parser = parser;
     }
 
-    /** What comes next is a message: nobody has anything else to say after the last one. */
+    /** Expects a protobuf message next, because no payload follows the last message. */
     public void beginAnew() {
         begins = true;
     }
 
-    /** The connection is for flows from now on. */
+    /** Switches the connection to datagram frames permanently. */
     public void expectDatagrams() {
         datagrams = true;
     }

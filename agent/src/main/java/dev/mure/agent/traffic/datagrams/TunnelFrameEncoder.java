@@ -8,7 +8,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 
-/** Says it so that {@link TunnelFrameDecoder} understands it. */
+/** Encodes the frames that {@link TunnelFrameDecoder} decodes. */
 public final class TunnelFrameEncoder extends ChannelOutboundHandlerAdapter {
 
     @Override
@@ -26,7 +26,7 @@ public final class TunnelFrameEncoder extends ChannelOutboundHandlerAdapter {
                 var _ = context.write(Unpooled.wrappedBuffer(first.toByteArray()), promise);
             }
             case ByteBuf bytes -> {
-                if (bytes.isReadable()) { // An empty frame would be an end.
+                if (bytes.isReadable()) { // An empty frame would signal a half-close.
                     var _ = context.write(length(context, bytes.readableBytes()));
                 }
                 var _ = context.write(bytes, promise);

@@ -7,11 +7,14 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
 
-/** What one client and one task say to each other in datagrams. What comes before the task is there waits. Used on its event loop. */
+/**
+ * The datagrams exchanged between one client and one task. Datagrams that arrive before the task is connected are
+ * buffered. Must be used on its event loop.
+ */
 public final class UdpFlow implements FlowEndpoint {
 
     private static final int MOST_EARLY = 8;
-    /** How exactly it is known when it was heard last. */
+    /** The resolution with which the time of the last activity is recorded. */
     private static final Duration NOTING = Duration.ofSeconds(1);
 
     private final EventLoop loop;
@@ -23,7 +26,9 @@ public final class UdpFlow implements FlowEndpoint {
     private long notedNanos;
     private boolean over;
 
-    /** @param whenRefused told when it ends because the task takes no more */
+    /**
+     * @param onRejected called when the flow closes because the task no longer accepts datagrams
+     */
     public UdpFlow(EventLoop loop, FlowLimiter flows, FlowEndpoint client, Runnable whenRefused) {
         this.loop = loop;
         this.flows = flows;
@@ -33,7 +38,7 @@ public final class UdpFlow implements FlowEndpoint {
         flows.note(this);
     }
 
-    /** The task is there. */
+    /** Connects the flow to its task and flushes the buffered datagrams. */
     public void reach(FlowEndpoint found) {
         if (over) {
             found.end();
@@ -46,7 +51,7 @@ public final class UdpFlow implements FlowEndpoint {
         }
     }
 
-    /** The client says something. */
+    /** Forwards a datagram from the client to the task. */
     public void say(ByteBuf datagram) {
         note();
         if (task.isPresent()) {
@@ -54,19 +59,19 @@ public final class UdpFlow implements FlowEndpoint {
             return;
         }
         if (!over && early.size() < MOST_EARLY && flows.keep(datagram.readableBytes())) {
-            early.add(datagram.copy()); // What it was read into has room for the largest.
+            early.add(datagram.copy()); // The receive buffer is sized for the largest datagram.
         }
         datagram.release();
     }
 
-    /** The task says something. */
+    /** Forwards a datagram from the task to the client. */
     @Override
     public void take(ByteBuf datagram) {
         note();
         client.take(datagram);
     }
 
-    /** The task takes no more, or there is none. */
+    /** Closes the flow because the task no longer accepts datagrams, or there is no task. */
     @Override
     public void end() {
         if (!over) {
@@ -83,12 +88,12 @@ public final class UdpFlow implements FlowEndpoint {
         }
     }
 
-    /** Any thread. */
+    /** May be called from any thread. */
     void closeSoon() {
         loop.execute(this::close);
     }
 
-    /** Nobody has said anything for long, or the client is gone. */
+    /** Closes the flow after an idle timeout, or when the client is gone. */
     public void close() {
         if (over) {
             return;

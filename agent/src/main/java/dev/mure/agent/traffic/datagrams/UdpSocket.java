@@ -15,7 +15,7 @@ import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 
-/** A socket that takes datagrams of any length, and sends empty ones too: Netty passes these over. */
+/** Opens UDP channels that receive datagrams of any length and also send empty datagrams, which Netty would skip. */
 public final class UdpSocket extends ChannelOutboundHandlerAdapter {
 
     private final DatagramChannel socket;
@@ -59,11 +59,15 @@ public final class UdpSocket extends ChannelOutboundHandlerAdapter {
         }
     }
 
-    /** Java sends none from a connected socket, so that another one at the same address has to. */
+    /**
+     * Java does not send empty datagrams from a connected socket, so a second socket bound to the same address sends
+     * it.
+     */
     private void sendEmptyToPeer() throws IOException {
         try (DatagramChannel beside = DatagramChannel.open()) {
             beside.setOption(StandardSocketOptions.SO_REUSEADDR, true);
-            // Only for a moment: the kernel may give the port of a socket that has this to others.
+            // Enabled only briefly, because the kernel may assign the port of a socket with this option to other
+            // sockets.
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             beside.bind(socket.getLocalAddress());
             int _ = beside.send(ByteBuffer.allocate(0), socket.getRemoteAddress());

@@ -1,4 +1,4 @@
-/** Datagrams, the flows that they belong to, and how they travel inside a connection. */
+/** UDP datagrams, their flows, and their framing on a tunnel connection. */
 @NullMarked
 package dev.mure.agent.traffic.datagrams;
 

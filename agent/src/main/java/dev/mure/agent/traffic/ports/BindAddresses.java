@@ -14,22 +14,22 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Where to listen for the published ports. Pure. */
+/** Computes the addresses to bind for the published ports. Pure. */
 public final class BindAddresses {
 
-    /** Most machines have name servers of their own, each at some address. */
+    /** Most hosts already run their own DNS servers, each bound to a specific address. */
     private static final int NAMES = 53;
 
     private BindAddresses() {}
 
     /**
-     * An opening that could not be bound.
+     * A binding that failed.
      *
-     * @param held whether another program has the port there
+     * @param inUse true if another process uses the port at that address
      */
     record Failed(Opening opening, String reason, boolean held) {}
 
-    /** Returns the ports to report as closed, in the order of their numbers. */
+    /** Returns the ports to report as closed, sorted by number. */
     static List<ClosedPort> closed(Set<Opening> open, List<Failed> failed) {
         Map<PublishedPort, List<Opening>> answering = open.stream().collect(Collectors.groupingBy(Opening::port));
         return failed.stream().collect(Collectors.groupingBy(one -> one.opening.port)).entrySet().stream()
@@ -40,7 +40,7 @@ public final class BindAddresses {
     }
 
     private static Optional<ClosedPort> closed(PublishedPort port, List<Opening> open, List<Failed> failed) {
-        // A program that has all IPv4 addresses leaves the agent those of IPv6.
+        // Only an IPv4 binding counts: a process that binds all IPv4 addresses still leaves the IPv6 ones to the agent.
         if (port.number() == NAMES && open.stream().anyMatch(Opening::isIpv4)) {
             return Optional.empty();
         }
@@ -56,7 +56,7 @@ public final class BindAddresses {
                 .build());
     }
 
-    /** Returns the addresses and interfaces of ports for which this machine has no opening, sorted. */
+    /** Returns the configured bind addresses and interfaces that this host does not have, sorted. */
     static List<String> missingAddresses(Set<PublishedPort> ports, Set<Opening> wanted) {
         Set<PublishedPort> found = wanted.stream().map(Opening::port).collect(Collectors.toSet());
         return ports.stream().filter(port -> !port.onlyAt().isEmpty() && !found.contains(port))
@@ -64,10 +64,9 @@ public final class BindAddresses {
     }
 
     /**
-     * One place to listen.
+     * One port at one listen address.
      *
-     * @param address
-     *            empty: all of them
+     * @param address empty for all addresses
      */
     public record Opening(PublishedPort port, Optional<InetAddress> address) {
 
@@ -93,10 +92,10 @@ public final class BindAddresses {
     }
 
     /**
-     * Finds them.
+     * Returns the bindings that the ports need.
      *
-     * @param addresses
-     *            the machine's own that a text means, which is an address or an interface's name; none if it is unknown here. Empty: all
+     * @param addresses resolves an IP address or an interface name to this host's addresses, or to none if it is
+     *     unknown here; an empty string resolves to all addresses
      */
     static Set<Opening> wanted(Set<PublishedPort> ports, Function<String, List<InetAddress>> addresses) {
         Map<String, List<InetAddress>> known = new HashMap<>();
@@ -112,7 +111,10 @@ public final class BindAddresses {
         return wanted;
     }
 
-    /** What a socket for all addresses sends has the address that the machine chooses, which need not be the one that was asked. */
+    /**
+     * UDP and DNS ports are bound per address: a wildcard socket replies from a source address that the kernel chooses,
+     * which may differ from the address that the client sent to.
+     */
     private static boolean needsAddresses(PublishedPort port) {
         return port.isUdp() || port.number() == NAMES;
     }

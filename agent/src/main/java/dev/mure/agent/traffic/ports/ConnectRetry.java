@@ -14,28 +14,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks for a task that takes what came to a published port: tries one after the other, and waits while there is none, but one is expected. All
- * of that happens on one event loop.
+ * Connects traffic from a published port to a task. Tries one task after another, and waits while no task is available
+ * but one is expected. Runs on one event loop.
  *
- * @param <T>
- *            the way to a task
+ * @param <T> the type of the connection to a task
  */
 final class ConnectRetry<T> {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectRetry.class);
 
-    /** What a task needs to take the place of another one; most clients wait longer. */
+    /** Long enough for a task to replace another one; most clients wait longer. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
     private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
 
-    /** Tries to get through to a task. */
+    /** Makes one attempt to connect to a task. */
     interface Attempt<T> {
 
         CompletableFuture<T> reach(RouteTarget target, int port);
     }
 
-    /** Which one took it. */
+    /** The selected task and the connection to it. */
     record Found<T>(Way.To way, T task) {}
 
     private final EventLoop loop;
@@ -54,7 +53,7 @@ final class ConnectRetry<T> {
         this.attempt = attempt;
     }
 
-    /** Begins one; it fails when no task takes it. */
+    /** Starts connecting. The future fails if no task accepts. */
     static <T> CompletableFuture<Found<T>> begin(EventLoop loop, PublishedPort port, LoadBalancer signpost,
             Attempt<T> attempt) {
         ConnectRetry<T> search = new ConnectRetry<>(loop, port, signpost, attempt);
@@ -102,7 +101,7 @@ final class ConnectRetry<T> {
         }
         var _ = loop.schedule(() -> {
             signpost.endToWait(port);
-            if (!tried.isEmpty()) { // Each try costs something.
+            if (!tried.isEmpty()) { // Back off only after failed attempts, which are costly.
                 pause = pause.compareTo(LONGEST_PAUSE) < 0 ? pause.multipliedBy(2) : LONGEST_PAUSE;
                 tried.clear();
             }

@@ -16,32 +16,32 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Says where each new connection goes, and knows of those that have not arrived yet: a task that left is stopped only when none is on its way
- * to it. Thread-safe; does not block.
+ * Selects the task for each new connection, and tracks connection attempts in flight: a task that has left the routes
+ * is stopped only when no attempt to it is in flight. Thread-safe; does not block.
  */
 public final class LoadBalancer {
 
-    /** So long a task that did not take a connection is tried after the others. */
+    /** The time for which a task that refused a connection is deprioritized. */
     private static final Duration MISTRUST = Duration.ofSeconds(5);
 
     private static final int MAX_WAITING = 5_000;
 
-    /** Where to go. */
+    /** The result of selecting a task. */
     sealed interface Way {
 
-        /** To that task. {@link #arrived} or {@link #failed} has to follow. */
+        /** Connect to this task. {@link #onConnected} or {@link #onFailed} must follow. */
         record To(String serviceId, RouteTarget target, int port) implements Way {}
 
-        /** Nowhere now, but there may be a task soon. */
+        /** No task is available now, but one is expected soon. */
         record Later() implements Way {}
 
-        /** Nowhere. */
+        /** No task is available or expected. */
         record Nowhere() implements Way {}
     }
 
     private record Trip(String serviceId, String taskId) {}
 
-    /** Those of older routes that are still on their way. */
+    /** The tasks that have left the routes but still have connection attempts in flight. */
     private record Leftovers(Set<Trip> trips, CompletableFuture<Void> arrived) {}
 
     private final String nodeId;
@@ -52,10 +52,13 @@ public final class LoadBalancer {
     private final Map<String, Integer> turns = new HashMap<>();
     private final Map<String, Long> mistrustedUntil = new HashMap<>();
     private final AtomicInteger waitingConnections = new AtomicInteger();
-    /** Anybody can send any number of these, from addresses that are not theirs, and must not keep out connections. */
+    /**
+     * Counted separately, because flows can be created in any number from spoofed addresses and must not crowd out TCP
+     * connections.
+     */
     private final AtomicInteger waitingFlows = new AtomicInteger();
 
-    // Written under lock, read without.
+    // Written under lock, read without it.
     private volatile PortTable table = PortTable.EMPTY;
 
     public LoadBalancer(String nodeId) {
@@ -66,7 +69,7 @@ public final class LoadBalancer {
         return table;
     }
 
-    /** Goes by these routes from now on; the answer is done when no connection goes by older ones any more. */
+    /** Applies new routes. The future completes when no connection attempt uses older routes any more. */
     public CompletableFuture<Void> follow(PortTable next) {
         Leftovers left = new Leftovers(new HashSet<>(), new CompletableFuture<>());
         List<Leftovers> done;
@@ -76,7 +79,7 @@ public final class LoadBalancer {
             turns.keySet().retainAll(next.routes().services().keySet());
             left.trips.addAll(onTheWay.keySet());
             leftovers.add(left);
-            // A task may have come back.
+            // A task may have returned to the routes.
             leftovers.forEach(those -> those.trips.removeIf(trip -> next.leadsTo(trip.serviceId, trip.taskId)));
             done = takeDone();
         } finally {
@@ -87,12 +90,10 @@ public final class LoadBalancer {
     }
 
     /**
-     * The way for a connection.
+     * Selects the task for a connection.
      *
-     * @param port
-     *            to which it came
-     * @param tried
-     *            tasks that did not take it
+     * @param port the published port that received the connection
+     * @param tried the ids of the tasks that have not accepted it
      */
     Way next(PublishedPort port, Set<String> tried) {
         lock.lock();
@@ -125,7 +126,7 @@ public final class LoadBalancer {
         }
     }
 
-    /** Whether what took that way once may still go by it. */
+    /** Returns true if an earlier selection is still valid under the current routes. */
     boolean leads(PublishedPort port, Way.To way) {
         Destination destination = table.ports().get(port);
         return destination != null
@@ -136,7 +137,7 @@ public final class LoadBalancer {
                                 && isReachable(target, destination));
     }
 
-    /** The task took what came, and does not any more. */
+    /** Deprioritizes a task that accepted traffic earlier but no longer does. */
     void mistrust(Way.To way) {
         lock.lock();
         try {
@@ -146,7 +147,10 @@ public final class LoadBalancer {
         }
     }
 
-    /** For a task that may come soon; {@link #endToWait} has to follow. Answers whether there is room for one more. */
+    /**
+     * Registers a client that waits for an expected task. Returns false if too many are waiting; otherwise
+     * {@link #stopWaiting} must follow.
+     */
     boolean beginToWait(PublishedPort port) {
         boolean room = waiting(port).incrementAndGet() <= MAX_WAITING;
         if (!room) {
@@ -163,7 +167,10 @@ public final class LoadBalancer {
         return port.isUdp() ? waitingFlows : waitingConnections;
     }
 
-    /** Where only other nodes' tasks serve, that is how it is: whoever spreads connections over nodes has to hear it at once. */
+    /**
+     * Returns false if tasks are serving, but only on other nodes that this port cannot use: that will not change, so
+     * an external load balancer must see the failure immediately.
+     */
     private boolean mayComeSoon(Destination destination) {
         List<RouteTarget> targets = destination.route().getTargetsList();
         return destination.route().getTasksExpected()
@@ -176,12 +183,14 @@ public final class LoadBalancer {
                         && (destination.port().getProtocol() != PortConfig.Protocol.UDP || target.getDatagrams()));
     }
 
-    /** The task has taken the connection. */
+    /** Records that the task has accepted the connection. */
     void arrived(Way.To way) {
         end(way, false);
     }
 
-    /** It has not; answers whether that is news. */
+    /**
+     * Records that the task has not accepted the connection. Returns true if the task was not already deprioritized.
+     */
     boolean failed(Way.To way) {
         return end(way, true);
     }

@@ -11,17 +11,23 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The addresses of this machine. */
+/** Lists the IP addresses of this host. */
 public final class LocalAddresses {
 
     private static final Logger log = LoggerFactory.getLogger(LocalAddresses.class);
 
-    /** Where the agent answers tasks that ask for names, nobody else is to have the port; and at the other one nobody asks. */
+    /**
+     * The agent's DNS server needs its port on the mesh interface for itself, and no client connects to the hairpin
+     * interface.
+     */
     private static final Set<String> LEFT_OUT = Set.of(NodeNetworks.MESH_INTERFACE, PortRules.LOOP_INTERFACE);
 
     private LocalAddresses() {}
 
-    /** What an IP address or the name of an interface means here; nothing if it is another machine's. Empty: all that it has. */
+    /**
+     * Resolves an IP address or an interface name to this host's addresses; to none if it does not belong to this host.
+     * An empty string resolves to all addresses.
+     */
     public static List<InetAddress> of(String text) {
         if (text.isEmpty()) {
             return all();
@@ -51,7 +57,10 @@ public final class LocalAddresses {
         }
     }
 
-    /** Nobody calls a service there, and each bridge of an engine has one, which can't be used at first. */
+    /**
+     * These addresses are skipped: no client uses them to reach a service, and every engine bridge has one, which
+     * cannot be bound at first.
+     */
     private static boolean isOfALink(InetAddress address) {
         return address instanceof Inet6Address && address.isLinkLocalAddress();
     }

@@ -21,19 +21,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens on the published ports that are wanted, and on no others. A port that somebody else on the machine has is tried again as long as it is
- * wanted; the other ones don't wait for it.
+ * Listens on exactly the desired published ports. A port that another process on the host uses is retried as long as it
+ * is desired, without delaying the other ports.
  */
 public final class PortListeners implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PortListeners.class);
 
-    /** Another program may have let go of a port, and an interface may have got an address. */
+    /** Polling is needed because another process may release a port, or an interface may get an address. */
     private static final Duration LOOK = Duration.ofSeconds(1);
 
     private static final Duration LOOK_LIMIT = Duration.ofSeconds(2);
 
-    /** To find out who has a port takes a look at all processes. */
+    /** Finding the owner of a port scans all processes, so the result is reused for this many attempts. */
     private static final int TRIES_FOR_ONE_HOLDER = 10;
 
     private final Supplier<Set<PublishedPort>> wanted;
@@ -41,17 +41,19 @@ public final class PortListeners implements AutoCloseable {
     private final Semaphore changes = new Semaphore(0);
     private final BlockingQueue<CountDownLatch> waiting = new LinkedBlockingQueue<>();
     private final Thread thread = Thread.ofVirtual().name("published-ports").unstarted(this::run);
-    // Only its thread.
+    // Accessed only by the reconcile thread.
     private final Map<Opening, Channel> open = new HashMap<>();
     private final Map<Opening, Failure> failed = new HashMap<>();
 
     private volatile List<ClosedPort> closed = List.of();
     private volatile List<String> missingAddresses = List.of();
 
-    /** Why a port is not open, and how often it was tried. */
+    /** The reason why a port is not open, and the number of attempts. */
     private record Failure(int tries, BindAddresses.Failed cause) {}
 
-    /** @param listen opens a port at one place, and passes on what comes there */
+    /**
+     * @param listen binds a port at one address and proxies its traffic
+     */
     public PortListeners(Supplier<Set<PublishedPort>> wanted, Function<Opening, ChannelFuture> listen) {
         this.wanted = wanted;
         this.listen = listen;
@@ -61,12 +63,12 @@ public final class PortListeners implements AutoCloseable {
         thread.start();
     }
 
-    /** Others may be wanted now. Does not block. */
+    /** Signals that the desired ports may have changed. Does not block. */
     public void changed() {
         changes.release();
     }
 
-    /** The same, and waits until it has looked. */
+    /** Like {@link #requestReconcile}, but waits until the reconciliation has run. */
     public void lookNow() throws InterruptedException {
         CountDownLatch looked = new CountDownLatch(1);
         waiting.add(looked);
@@ -95,7 +97,7 @@ public final class PortListeners implements AutoCloseable {
         failed.keySet().retainAll(now);
         for (Map.Entry<Opening, Channel> known : open.entrySet()) {
             if (!now.contains(known.getKey())) {
-                letGo(known.getValue()); // Its port may be wanted at another address, or by the engine.
+                letGo(known.getValue()); // Free the port for another address or for the engine.
             }
         }
         open.keySet().retainAll(now);
@@ -109,19 +111,22 @@ public final class PortListeners implements AutoCloseable {
         missingAddresses = BindAddresses.missingAddresses(ports, now);
     }
 
-    /** Ports that are closed on this machine, and were at the look before too: an agent may just be taking over from another one. */
+    /**
+     * Returns the ports that failed to open in at least two consecutive attempts. One failure is ignored, because this
+     * agent may be taking over from its predecessor.
+     */
     public List<ClosedPort> closed() {
         return closed;
     }
 
-    /** Addresses and interfaces that ports are bound to and that this machine does not have. */
+    /** Returns the configured bind addresses and interfaces that this host does not have. */
     public List<String> missingAddresses() {
         return missingAddresses;
     }
 
     /**
-     * Java closes a socket only when its event loop looks for news the next time. That is before it comes to a task that was not due when it
-     * looked last.
+     * Closes a listener and waits until its port is free. Java releases the socket only at the event loop's next
+     * select, which happens before the loop runs a task that was not yet due at the previous select.
      */
     private static void letGo(Channel listener) throws InterruptedException {
         var _ = listener.close().await();
@@ -153,7 +158,7 @@ public final class PortListeners implements AutoCloseable {
                 .orElseGet(() -> new BindAddresses.Failed(opening, String.valueOf(failure.getMessage()), false));
     }
 
-    /** Closes the ports, and waits until nothing comes to them any more. */
+    /** Closes the ports and waits until they accept no more traffic. */
     public void finish() throws InterruptedException {
         close();
         thread.join(LOOK_LIMIT.toMillis());

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Which program of this machine has a port, whether it listens there or calls somebody from it. */
+/** Finds the process on this host that uses a port, either as a listener or as the source port of a connection. */
 final class PortOwnerLookup {
 
     private static final Logger log = LoggerFactory.getLogger(PortOwnerLookup.class);
@@ -29,15 +29,17 @@ final class PortOwnerLookup {
     private static final int NUMBER = 9;
     private static final int WORD_DIGITS = 8;
     private static final String LISTENS = "0A";
-    /** Of a connection that has ended. */
+    /** The inode of a closed connection, which no process owns. */
     private static final String NOBODYS = "0";
 
     private PortOwnerLookup() {}
 
     /**
-     * One that can't be told has another user, and this agent is not root. Empty if nobody has the port.
+     * Describes the process that uses a port; empty if none does. The process cannot be named if it belongs to another
+     * user and the agent is not root.
      *
-     * @param address the one that is wanted, as the agent itself may have the port at others; empty: all
+     * @param address the desired address, because the agent itself may use the port at other addresses; empty for all
+     *     addresses
      */
     static Optional<String> of(Protocol protocol, int port, Optional<InetAddress> address) {
         List<String[]> sockets = new ArrayList<>();
@@ -56,7 +58,7 @@ final class PortOwnerLookup {
         return Optional.of(process(names).orElse("another program"));
     }
 
-    /** The kernel prints an address as words of 32 bits in the machine's byte order. */
+    /** The kernel prints an address as 32-bit integers in host byte order. */
     private static boolean covers(String local, InetAddress wanted) {
         ByteBuffer bytes = ByteBuffer.allocate(local.indexOf(':') / 2).order(ByteOrder.nativeOrder());
         for (int i = 0; bytes.hasRemaining(); i += WORD_DIGITS) {

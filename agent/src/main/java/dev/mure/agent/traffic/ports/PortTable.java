@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Where what comes to published ports goes at one moment. */
+/** An immutable snapshot of the destinations of all published ports. */
 public record PortTable(RouteTable routes, Map<PublishedPort, Destination> ports) {
 
     static final PortTable EMPTY = of(RouteTable.EMPTY);
@@ -25,7 +25,7 @@ public record PortTable(RouteTable routes, Map<PublishedPort, Destination> ports
         return new PortTable(routes, Map.copyOf(ports));
     }
 
-    /** Whether new connections may go to that task. */
+    /** Returns true if new connections may be routed to the task. */
     boolean leadsTo(String serviceId, String taskId) {
         return Optional.ofNullable(routes.services().get(serviceId))
                 .filter(route -> route.getTargetsList().stream()

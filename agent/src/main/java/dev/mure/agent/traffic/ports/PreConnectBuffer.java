@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Keeps what a client says before a task is there, until this is removed from the pipeline. Linux' own interface reads what came before the end of a
- * client's words, whether it was asked to or not.
+ * Buffers a client's data until a task is connected and this handler is removed from the pipeline. When a client
+ * half-closes, the epoll transport reads all pending data even if auto-read is off.
  */
 final class PreConnectBuffer extends ChannelInboundHandlerAdapter {
 

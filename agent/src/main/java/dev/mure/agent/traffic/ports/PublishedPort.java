@@ -5,14 +5,11 @@ import dev.mure.v1.PortConfig;
 import dev.mure.v1.PortConfig.Protocol;
 
 /**
- * A port that nodes answer on.
+ * A port on which the nodes accept traffic for a service.
  *
- * @param protocol
- *            TCP or UDP
- * @param onlyAt
- *            an IP address or the name of an interface; empty: all addresses
- * @param callerSeen
- *            whether programs behind it are to see the addresses of clients
+ * @param protocol TCP or UDP
+ * @param bindAddress an IP address or an interface name; empty for all addresses
+ * @param preservesClientAddress true if the tasks must see the clients' source addresses
  */
 public record PublishedPort(PortConfig.Protocol protocol, String onlyAt, int number, boolean callerSeen) {
 

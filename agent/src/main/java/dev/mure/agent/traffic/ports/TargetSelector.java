@@ -5,18 +5,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Which task gets the next connection. Pure. */
+/** Selects the task for the next connection. Pure. */
 final class TargetSelector {
 
     private TargetSelector() {}
 
     /**
-     * They take turns. One that did not take a connection lately comes after all others.
+     * Selects round-robin. A task that recently refused a connection is used only as a last resort.
      *
-     * @param turn
-     *            one more with each connection
-     * @param possible
-     *            whether the connection may go there
+     * @param counter incremented for each connection
+     * @param eligible tests whether the connection may be routed to a target
      */
     static Optional<RouteTarget> next(List<RouteTarget> targets, int turn, Predicate<RouteTarget> possible,
             Predicate<RouteTarget> failedLately) {

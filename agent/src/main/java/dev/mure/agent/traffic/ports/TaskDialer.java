@@ -14,7 +14,7 @@ import java.net.ConnectException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Ways to tasks, wherever they run. Futures are completed on the event loop that was given. */
+/** Connects to tasks on any node. Futures complete on the given event loop. */
 public final class TaskDialer implements TcpProxy.Calls {
 
     private final String nodeId;
@@ -42,7 +42,8 @@ public final class TaskDialer implements TcpProxy.Calls {
         }
         CompletableFuture<Channel> connection = new CompletableFuture<>();
         var _ = agents.connect(loop, target, port).whenComplete((reached, failure) -> {
-            // One that refuses is there, and would get the connection again.
+            // Fall back to the mesh only if the agent is down: an agent that rejected the request is up, and would
+            // receive the connection again.
             if (failure instanceof ConnectException) {
                 var _ = past.connect(loop, target, port)
                         .whenComplete(
@@ -73,7 +74,7 @@ public final class TaskDialer implements TcpProxy.Calls {
         }
     }
 
-    /** The task's end of a flow, which gives the other one what the task says. */
+    /** Opens the task's end of a UDP flow, which forwards the task's replies to {@code client}. */
     CompletableFuture<FlowEndpoint> begin(EventLoop loop, RouteTarget target, int port, FlowEndpoint client) {
         return isOwn(target)
                 ? tasks.begin(loop, target.getTaskId(), port, client)

@@ -19,16 +19,19 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.ServerSocketChannel;
 import java.util.concurrent.CompletableFuture;
 
-/** Passes on connections to published ports. Nothing is read from one until a task has taken it, so it can be tried with one after the other. */
+/**
+ * Proxies TCP connections from published ports to tasks. Nothing is read from a client until a task has accepted, so a
+ * connection can be retried with one task after another.
+ */
 public final class TcpProxy {
 
-    /** How tasks are called for clients. */
+    /** Opens connections to tasks on behalf of clients. */
     interface Calls {
 
-        /** A connection to a task on the client's event loop, from which nothing was read yet. */
+        /** Connects to a task on the client's event loop. Nothing has been read from the returned channel. */
         CompletableFuture<Channel> connect(Channel client, RouteTarget target, int port);
 
-        /** Takes one back, when both sides have said all. */
+        /** Releases a task connection after both sides have half-closed. */
         void giveBack(RouteTarget target, Channel task);
     }
 
@@ -38,7 +41,9 @@ public final class TcpProxy {
     private final Calls calls;
     private final ConnectionLimiter passages;
 
-    /** @param doors of the kind that belongs to the loops */
+    /**
+     * @param serverChannelType must match the transport of the event loops
+     */
     public TcpProxy(EventLoopGroup loops, Class<? extends ServerSocketChannel> doors, LoadBalancer signpost, Calls calls,
             ConnectionLimiter passages) {
         this.loops = loops;
@@ -65,7 +70,9 @@ public final class TcpProxy {
                 .bind(opening.socket());
     }
 
-    /** Counts connections when they are accepted: once a port is closed, all that came to it are known. */
+    /**
+     * Counts connections as they are accepted, so that all connections of a port are counted by the time it is closed.
+     */
     private final class Accepted extends ChannelInboundHandlerAdapter {
 
         @Override
@@ -76,7 +83,7 @@ public final class TcpProxy {
                 context.fireChannelRead(connection);
             } else {
                 client.config().setOption(ChannelOption.SO_LINGER, 0);
-                client.unsafe().closeForcibly(); // It has no event loop yet.
+                client.unsafe().closeForcibly(); // The channel has no event loop yet.
             }
         }
     }

@@ -28,27 +28,27 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls tasks of this node from the addresses of their clients, so that programs see who calls. Java's own sockets can't, and the kernel has to bring
- * back the answers; where one of the two is missing programs see this node.
+ * Connects to local tasks from the client's source address (IP_TRANSPARENT), so that tasks see the real client. This
+ * needs epoll sockets, because Java's own cannot do it, and kernel rules that route the replies back. If either is
+ * missing, tasks see this node's address.
  */
 public final class TransparentDialer implements TcpProxy.Calls {
 
     private static final int MAX_KNOWN = 1_000;
     private static final Duration LOOK = Duration.ofSeconds(2);
-    /** To find it out takes a client a second. */
+    /** The time for which an isolated task is remembered, because detecting one delays a client by a second. */
     private static final Duration SECLUDED = Duration.ofMinutes(5);
 
     private final LocalTaskDialer tasks;
     private final TransparentReturnPath answers;
     private final Function<InetAddress, Optional<AddressRange>> links;
-    /** By the addresses of tasks: to look through the machine's interfaces for each connection would take too long. */
+    /** Cached by task address, because scanning the host's interfaces for each connection would be too slow. */
     private final Map<InetAddress, Optional<AddressRange>> knownLinks = new ConcurrentHashMap<>();
-    /** Tasks that know no way to clients, as in a network from which nothing goes out, and since when that is known. */
+    /** The tasks that have no route to clients, as in an internal network, with the time of detection. */
     private final Map<String, Long> secluded = new ConcurrentHashMap<>();
 
     /**
-     * @param links
-     *            the range of addresses that an own address of the machine shares with its neighbours
+     * @param subnets returns the directly connected subnet of this host that contains an address
      */
     public TransparentDialer(LocalTaskDialer tasks, TransparentReturnPath answers,
             Function<InetAddress, Optional<AddressRange>> links) {
@@ -57,12 +57,12 @@ public final class TransparentDialer implements TcpProxy.Calls {
         this.links = links;
     }
 
-    /** Whether this machine has such sockets. */
+    /** Returns true if this host supports transparent sockets. */
     public static boolean arePossible() {
         return Epoll.isAvailable();
     }
 
-    /** For the connections of clients and tasks. */
+    /** Creates the event loops for both client and task connections. */
     public static EventLoopGroup loops(int threads) {
         return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory("seen-callers", true),
                 EpollIoHandler.newFactory());
@@ -94,7 +94,7 @@ public final class TransparentDialer implements TcpProxy.Calls {
                         complete(connection, reached, failure);
                         return;
                     }
-                    // Another program may have removed what brings the answers.
+                    // Another process may have removed the rules of the return path.
                     var _ = answers.look().completeOnTimeout(null, LOOK.toMillis(), TimeUnit.MILLISECONDS)
                             .thenRun(() -> client.eventLoop().execute(() -> {
                                 if (answers.mended() == mended) {
@@ -110,7 +110,7 @@ public final class TransparentDialer implements TcpProxy.Calls {
         var _ = tasks.connect(client.eventLoop(), task, port, _ -> sockets()).whenComplete((reached, failure) -> {
             if (failure == null) {
                 if (secluded.size() >= MAX_KNOWN) {
-                    secluded.clear(); // Most have ended.
+                    secluded.clear(); // Most entries are for exited tasks.
                 }
                 secluded.put(task, System.nanoTime());
             }
@@ -138,7 +138,10 @@ public final class TransparentDialer implements TcpProxy.Calls {
         return new Bootstrap().channel(EpollSocketChannel.class);
     }
 
-    /** A neighbour of the task gets its answers directly, and would not know what they are. */
+    /**
+     * Returns false for a client in the task's own subnet: the task would send its replies directly to that client,
+     * which would not recognize them.
+     */
     boolean canLend(InetAddress caller, InetAddress task) {
         return caller instanceof Inet4Address && task instanceof Inet4Address && !caller.isLoopbackAddress()
                 && !task.isLoopbackAddress()

@@ -23,10 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Passes on datagrams to published ports, and answers from where they came to. */
+/** Proxies datagrams from published ports to tasks, and sends each reply from the address that received the request. */
 public final class UdpProxy {
 
-    /** For what comes while the agent is busy; the kernel gives less if it has to. */
+    /** Buffers datagrams while the agent is busy. The kernel may grant less. */
     private static final int KEPT_BYTES = 1 << 20;
 
     private final EventLoopGroup loops;
@@ -50,7 +50,7 @@ public final class UdpProxy {
                 .bind(opening.socket());
     }
 
-    /** Those of one port at one address. On its event loop. */
+    /** Handles the clients of one port at one address. Runs on the channel's event loop. */
     private final class Clients extends SimpleChannelInboundHandler<DatagramPacket> {
 
         private final PublishedPort port;
@@ -64,7 +64,7 @@ public final class UdpProxy {
         protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
             Client client = clients.get(packet.sender());
             if (client == null || !client.mayStay()) {
-                // The task that it had still answers what it got.
+                // The old flow stays open, so that its task can still reply to the datagrams that it received.
                 client = new Client(context.channel(), packet.sender());
                 clients.put(packet.sender(), client);
                 client.seekTask();
@@ -77,7 +77,7 @@ public final class UdpProxy {
             List.copyOf(clients.values()).forEach(client -> client.flow.close());
         }
 
-        /** One of them, as long as it has the same task. */
+        /** One client, for as long as it is routed to the same task. */
         private final class Client implements FlowEndpoint {
 
             private final Channel channel;
@@ -105,7 +105,7 @@ public final class UdpProxy {
                         });
             }
 
-            /** Looks only when there are other routes, not whether these say the same: it is asked for each datagram. */
+            /** Compares the tables by identity, not by content, because this runs for every datagram. */
             @SuppressWarnings("ReferenceEquality")
             boolean mayStay() {
                 PortTable now = signpost.table();

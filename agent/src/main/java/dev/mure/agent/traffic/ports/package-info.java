@@ -1,4 +1,4 @@
-/** Published ports: which are open here, and to which task each client is led. */
+/** Published ports: the listeners on this node, and the selection of a task for each client. */
 @NullMarked
 package dev.mure.agent.traffic.ports;
 

@@ -12,22 +12,22 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Connections to other agents that nobody uses just now: with them a way to a task costs no handshake, which takes more of the processor than
- * most requests. Thread-safe.
+ * Pools idle tunnel connections to other agents. Reuse avoids a TLS handshake, which costs more CPU than most requests.
+ * Thread-safe.
  */
 final class ConnectionPool {
 
     private static final int MAX_PER_WAY = 32;
     private static final Duration KEEP = Duration.ofSeconds(20);
 
-    /** Both connections of a passage belong to one event loop. */
+    /** Includes the event loop, because both channels of a proxied connection must belong to the same loop. */
     record Way(EventLoop loop, String nodeId, String address) {}
 
     private record Spare(TunnelConnection line, long sinceNanos) {}
 
     private final Map<Way, Deque<Spare>> spares = new HashMap<>();
 
-    /** One that is open, the one used last first. */
+    /** Returns the most recently used connection that is still open. */
     synchronized Optional<TunnelConnection> take(Way way) {
         Deque<Spare> kept = spares.getOrDefault(way, new ArrayDeque<>());
         while (!kept.isEmpty()) {
@@ -39,7 +39,7 @@ final class ConnectionPool {
         return Optional.empty();
     }
 
-    /** Keeps it for a while. */
+    /** Returns a connection to the pool, where it stays until the idle timeout. */
     void put(Way way, TunnelConnection line) {
         boolean first;
         synchronized (this) {

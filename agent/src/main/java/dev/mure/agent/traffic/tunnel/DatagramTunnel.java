@@ -15,7 +15,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A connection to another agent's door for flows to one port of a task. Used on its event loop. */
+/**
+ * The client side of a tunnel connection that carries the UDP flows to one port of a task. Must be used on its event
+ * loop.
+ */
 final class DatagramTunnel extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
@@ -26,7 +29,7 @@ final class DatagramTunnel extends ChannelInboundHandlerAdapter {
         this.channel = channel;
     }
 
-    /** Takes a connection over on which such a passage was granted. */
+    /** Takes over a connection on which the other agent has accepted a datagram request. */
     static DatagramTunnel on(Channel channel) {
         DatagramTunnel line = new DatagramTunnel(channel);
         channel.pipeline().get(TunnelFrameDecoder.class).expectDatagrams();
@@ -39,7 +42,7 @@ final class DatagramTunnel extends ChannelInboundHandlerAdapter {
         return channel;
     }
 
-    /** One more flow. */
+    /** Opens a new flow and returns its remote endpoint. */
     FlowEndpoint begin(FlowEndpoint client) {
         int number = ++last;
         clients.put(number, client);

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-/** Another agent's flows to one port of a task of this node. When the task refuses them, the connection ends. Used on its event loop. */
+/**
+ * The server side of a datagram tunnel: forwards another agent's flows to one port of a local task. Closes the
+ * connection if the task refuses them. Must be used on its event loop.
+ */
 final class DatagramTunnelHandler extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
@@ -27,7 +30,9 @@ final class DatagramTunnelHandler extends ChannelInboundHandlerAdapter {
     private final BooleanSupplier shutOut;
     private final Map<Integer, UdpFlow> flows = new HashMap<>();
 
-    /** @param shutOut whether the other agent may begin no more flows */
+    /**
+     * @param isPeerBlocked returns true if the other agent may not open any more flows
+     */
     DatagramTunnelHandler(Channel channel, LocalTaskDialer tasks, String taskId, int port, FlowLimiter registry,
             BooleanSupplier shutOut) {
         this.channel = channel;

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Connections to other agents' doors for datagrams: one for each port of a task and event loop, while it has flows. */
+/** Shares datagram tunnels to other agents: one per task port and event loop, open as long as it has flows. */
 public final class DatagramTunnelPool {
 
     private record Way(EventLoop loop, String taskId, int port) {}
@@ -21,7 +21,7 @@ public final class DatagramTunnelPool {
         this.agents = agents;
     }
 
-    /** The task's end of a flow. To be called on the loop. */
+    /** Opens the task's end of a flow. Must be called on the given event loop. */
     public CompletableFuture<FlowEndpoint> begin(EventLoop loop, RouteTarget target, int port, FlowEndpoint client) {
         Way way = new Way(loop, target.getTaskId(), port);
         CompletableFuture<DatagramTunnel> line = lines.get(way);

@@ -32,38 +32,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The tasks of this node. Connects to them at their published ports and nowhere else, whoever asks. Futures are completed on the event loop that
- * was given.
+ * Connects to the tasks of this node, and only to their published ports, regardless of the caller. Futures complete on
+ * the given event loop.
  */
 public final class LocalTaskDialer {
 
     private static final Logger log = LoggerFactory.getLogger(LocalTaskDialer.class);
 
-    /** Within a machine; a container's network may drop what comes to it. */
+    /** Short because the connection is local, but needed because a container's network may drop packets. */
     private static final int CONNECT_MILLIS = 1_000;
-    /** The same with the time in which an engine may say where the container is. */
+    /** The connect timeout plus the time for the engine to return the container's address. */
     private static final Duration LIMIT = Duration.ofSeconds(2);
     private static final int MAX_KNOWN = 1_000;
 
-    /** Knows which tasks there are. */
+    /** Finds the containers of serving tasks. */
     public interface Serving {
 
-        /** The running container of a task that has this port published for that protocol. Must not block. */
+        /** Returns a task's running container if the task has this port published for the protocol. Must not block. */
         Optional<ContainerRef> container(String taskId, PortConfig.Protocol protocol, int port);
     }
 
-    /** Knows where containers listen. */
+    /** Resolves container ports to addresses. */
     public interface Endpoints {
 
-        /** Where this machine reaches that port of a running container. May block. */
+        /** Returns the address at which this host reaches a port of a running container. May block. */
         Optional<InetSocketAddress> of(ContainerRef container, PortConfig.Protocol protocol, int port)
                 throws ContainerRuntimeException, InterruptedException;
     }
 
-    /** Knows what the node's container engine listens on for tasks. */
+    /** Lists the host ports that the container engine binds for tasks. */
     public interface EnginePorts {
 
-        /** For that protocol. Must not block. */
+        /** Returns the ports for the protocol. Must not block. */
         Set<Integer> taken(PortConfig.Protocol protocol);
     }
 
@@ -80,21 +80,20 @@ public final class LocalTaskDialer {
         this.enginePorts = enginePorts;
     }
 
-    /** Ports of this node on which their engine listens for tasks, or is about to. */
+    /** Returns the host ports that the engine has bound, or is about to bind, for tasks. */
     public Set<Integer> enginePorts(PortConfig.Protocol protocol) {
         return enginePorts.taken(protocol);
     }
 
-    /** A connection to a task from which nothing was read yet. */
+    /** Connects to a task. Nothing has been read from the returned channel. */
     public CompletableFuture<Channel> connect(EventLoop loop, String taskId, int port) {
         return connect(loop, taskId, port, _ -> new Bootstrap().channel(NioSocketChannel.class));
     }
 
     /**
-     * The same with a socket of another kind.
+     * Connects to a task with a custom socket type.
      *
-     * @param sockets
-     *            makes it, told where the task is
+     * @param bootstrapFactory creates the bootstrap, given the task's address
      */
     public CompletableFuture<Channel> connect(EventLoop loop, String taskId, int port,
             Function<InetSocketAddress, Bootstrap> sockets) {
@@ -109,7 +108,7 @@ public final class LocalTaskDialer {
                 }));
     }
 
-    /** A task's end of a flow, which gives the other one what the task says. */
+    /** Opens the task's end of a UDP flow, which forwards the task's replies to {@code client}. */
     public CompletableFuture<FlowEndpoint> begin(EventLoop loop, String taskId, int port, FlowEndpoint client) {
         return connect(loop, taskId, PortConfig.Protocol.UDP, port, _ -> new Bootstrap()
                 .channelFactory(UdpSocket::open)
@@ -117,7 +116,7 @@ public final class LocalTaskDialer {
                 .thenApply(channel -> TaskUdpSocket.on(channel, client));
     }
 
-    /** Whether a task has that port published for datagrams. */
+    /** Returns true if the task has this port published for UDP. */
     boolean takesDatagrams(String taskId, int port) {
         return tasks.container(taskId, PortConfig.Protocol.UDP, port).isPresent();
     }
@@ -140,7 +139,9 @@ public final class LocalTaskDialer {
         return connection;
     }
 
-    /** Where this machine reaches a published port of a task; empty if it does not. May block. */
+    /**
+     * Returns the address at which this host reaches a published port of a task; empty if it is unreachable. May block.
+     */
     public Optional<InetSocketAddress> place(String taskId, IngressPort port) throws InterruptedException {
         Optional<ContainerRef> container = tasks.container(taskId, port.getProtocol(), port.getTargetPort());
         if (container.isEmpty()) {
@@ -162,7 +163,7 @@ public final class LocalTaskDialer {
                             + " can't be reached at port " + endpoint.port
                             + ": it was started before that port was published, or its network is out of reach"));
             if (known.size() >= MAX_KNOWN) {
-                known.clear(); // Most are of tasks that have ended.
+                known.clear(); // Most entries are for exited tasks.
             }
             known.put(endpoint, found);
         }
@@ -189,7 +190,7 @@ public final class LocalTaskDialer {
                 .option(ChannelOption.AUTO_READ, false);
         Consumer<ChannelFuture> then = connected -> {
             if (!connected.isSuccess()) {
-                known.remove(endpoint); // An engine may have given it another one.
+                known.remove(endpoint); // The engine may have assigned a new address.
                 connection.completeExceptionally(connected.cause());
             } else if (!connection.complete(connected.channel())) {
                 ProxyChannels.close(connected.channel());

@@ -26,14 +26,13 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Ways to tasks of nodes whose agents don't answer: in the mesh, which encrypts what goes through it, a node's kernel takes connections to published
- * ports in its agent's place.
+ * Connects to tasks on nodes whose agent is not responding. Connects through the encrypted mesh, where the node's
+ * kernel accepts connections to published ports in place of the agent.
  */
 public final class MeshDialer {
 
     private static final int CONNECT_MILLIS = 1_000;
 
-    /** From where to where. */
     private record Way(InetSocketAddress from, InetSocketAddress to) {}
 
     private final String nodeId;
@@ -44,14 +43,17 @@ public final class MeshDialer {
         this.routes = routes;
     }
 
-    /** A connection to a task from which nothing was read yet. Fails at once where the mesh leads to none. */
+    /**
+     * Connects to a task. Nothing has been read from the returned channel. Fails immediately if the mesh has no path to
+     * the task.
+     */
     public CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, int port) {
         Optional<Way> way = way(target, port);
         if (way.isEmpty()) {
             return CompletableFuture.failedFuture(new IOException("no way past its agent"));
         }
         CompletableFuture<Channel> connection = new CompletableFuture<>();
-        // From an address of the mesh: where that is missing, nothing is to go out in clear.
+        // Bind to this node's mesh address: if the mesh is down the bind fails, so that nothing is sent unencrypted.
         SourcePorts.OF_THIS_MACHINE.connect(new Bootstrap().group(loop)
                 .channel(NioSocketChannel.class)
                 .localAddress(way.get().from)
@@ -91,7 +93,7 @@ public final class MeshDialer {
                         .findFirst());
     }
 
-    /** As nodes open it at all of their addresses. */
+    /** Returns a published TCP port of the task that nodes open on all their addresses. */
     private static Optional<Integer> published(RouteTable table, RouteTarget target, int port) {
         return table.services().values().stream()
                 .filter(route -> tasks(route).anyMatch(task -> task.getTaskId().equals(target.getTaskId())))

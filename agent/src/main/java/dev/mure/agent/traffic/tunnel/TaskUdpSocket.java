@@ -11,7 +11,10 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DatagramPacket;
 import java.net.PortUnreachableException;
 
-/** From where this node talks to one of its tasks for one client, so that the task can tell clients apart. Used on its event loop. */
+/**
+ * The UDP socket through which this node exchanges one client's datagrams with a local task. Each client has its own,
+ * so that the task can distinguish clients. Must be used on its event loop.
+ */
 final class TaskUdpSocket extends SimpleChannelInboundHandler<DatagramPacket> implements FlowEndpoint {
 
     private final Channel channel;
@@ -22,7 +25,7 @@ final class TaskUdpSocket extends SimpleChannelInboundHandler<DatagramPacket> im
         this.client = client;
     }
 
-    /** Takes over a socket that is connected with the task, and from which nothing was read yet. */
+    /** Takes over a socket that is connected to the task and has not been read from. */
     static FlowEndpoint on(Channel channel, FlowEndpoint client) {
         TaskUdpSocket socket = new TaskUdpSocket(channel, client);
         channel.pipeline().addLast(socket);
@@ -54,7 +57,7 @@ final class TaskUdpSocket extends SimpleChannelInboundHandler<DatagramPacket> im
         fail(cause);
     }
 
-    /** Nobody listens there any more; anything else costs one datagram. */
+    /** Closes the flow if the task's port is unreachable. Any other error only loses one datagram. */
     private void fail(Throwable cause) {
         if (cause instanceof PortUnreachableException) {
             client.end();

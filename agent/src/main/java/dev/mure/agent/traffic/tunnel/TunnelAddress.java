@@ -6,32 +6,24 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Where an agent takes connections from others, and what they are told.
+ * The listen address and the advertised address of an agent's tunnel server.
  *
- * @param host
- *            to listen on
- * @param port
- *            to listen on
- * @param movable
- *            another port will do if that one is taken
- * @param advertisedHost
- *            at which others find it
- * @param advertisedPort
- *            the same; empty: that on which it listens
+ * @param host the host to listen on
+ * @param port the port to listen on
+ * @param allowsOtherPort true if another port may be used when this one is in use
+ * @param advertisedHost the host that other agents connect to
+ * @param advertisedPort the port that other agents connect to; empty for the listen port
  */
 record TunnelAddress(String host, int port, boolean movable, String advertisedHost, Optional<Integer> advertisedPort) {
 
-    /** Where agents listen that were told nothing else. */
     static final int USUAL_PORT = 7373;
     private static final String EVERYWHERE = "0.0.0.0";
 
     /**
-     * Follows from what a user said.
+     * Derives the address from the user's options.
      *
-     * @param own
-     *            the address from which this machine reaches its managers
-     * @param loopback
-     *            whether only this machine reaches a host
+     * @param local the address from which this host reaches its managers
+     * @param isLoopback tests whether an address is reachable only from this host
      */
     static TunnelAddress of(TunnelOptions said, String own, Predicate<String> loopback) {
         String advertised = said.advertisedHost().orElse(own);
@@ -43,8 +35,8 @@ record TunnelAddress(String host, int port, boolean movable, String advertisedHo
     }
 
     /**
-     * One of the addresses from which this machine reaches its managers: one that others reach too if there is any, and no other one than before
-     * without need.
+     * Chooses one of the addresses from which this host reaches its managers. Prefers non-loopback addresses, and keeps
+     * the previous choice if possible.
      */
     static Optional<String> choose(List<String> own, Optional<String> before, Predicate<String> loopback) {
         List<String> outside = own.stream().filter(address -> !loopback.test(address)).toList();
@@ -52,7 +44,7 @@ record TunnelAddress(String host, int port, boolean movable, String advertisedHo
         return before.filter(possible::contains).or(() -> possible.stream().findFirst());
     }
 
-    /** What others are told. */
+    /** Returns the advertised HOST:PORT. */
     String address(int listeningPort) {
         return new NodeAddress(advertisedHost, advertisedPort.orElse(listeningPort)).toString();
     }

@@ -14,19 +14,24 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** A connection to another agent's door, which serves one passage after the other. Used on its event loop. */
+/**
+ * A connection to another agent's tunnel server, which carries one proxied connection at a time and is then reused.
+ * Must be used on its event loop.
+ */
 public final class TunnelConnection extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
     private final Consumer<TunnelConnection> whenFree;
     private Optional<CompletableFuture<Void>> question = Optional.empty();
     private boolean through;
-    /** The passage has ended for us. */
+    /** True if this side has finished the proxied connection. */
     private boolean left;
-    /** It has for the other agent. */
+    /** True if the other agent has finished the proxied connection. */
     private boolean released;
 
-    /** @param whenFree told each time that another passage may be asked for */
+    /**
+     * @param onIdle called each time the connection becomes available for another request
+     */
     TunnelConnection(Channel channel, Consumer<TunnelConnection> whenFree) {
         this.channel = channel;
         this.whenFree = whenFree;
@@ -36,7 +41,10 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
         return channel;
     }
 
-    /** Asks for a passage: when it is granted, the channel leads to the task. Fails with the other agent's reason. */
+    /**
+     * Requests a connection to a task. When the future completes, the channel is connected to the task. Fails with the
+     * other agent's reason for a rejection.
+     */
     CompletableFuture<Void> ask(PassageRequest request) {
         CompletableFuture<Void> answer = new CompletableFuture<>();
         if (channel.isActive()) {
@@ -48,10 +56,10 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
         return answer;
     }
 
-    /** Both sides of the passage have said all. */
+    /** Releases the tunnel after both sides of the proxied connection have half-closed. */
     void leave() {
         left = true;
-        channel.config().setAutoRead(true); // To hear that it is free, and later when it is closed.
+        channel.config().setAutoRead(true); // To receive the peer's release, and later its close.
         beFree();
     }
 

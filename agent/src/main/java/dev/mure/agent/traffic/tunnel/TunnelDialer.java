@@ -32,28 +32,33 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Ways to tasks of other nodes, through the doors of their agents. Futures are completed on the event loop that was given. */
+/**
+ * Connects to tasks on other nodes through the tunnel servers of their agents. Futures complete on the given event
+ * loop.
+ */
 public final class TunnelDialer {
 
-    /** From the attempt to connect to the answer; what a lost packet and a busy machine need. */
+    /** The maximum time from the connection attempt to the response. Allows for a lost packet and a busy host. */
     private static final Duration LIMIT = Duration.ofSeconds(3);
 
     private final SslContext tls;
     private final Predicate<String> removed;
     private final ConnectionPool spares = new ConnectionPool();
 
-    /** @param removed whether a node, known by its id, was removed from the cluster */
+    /**
+     * @param isRemoved tests whether a node id was removed from the cluster
+     */
     public TunnelDialer(SslContext tls, Predicate<String> removed) {
         this.tls = tls;
         this.removed = removed;
     }
 
-    /** A connection at whose other end is the task. */
+    /** Opens a tunnelled TCP connection to a task. */
     public CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, int port) {
         return connect(loop, target, PassageRequest.newBuilder().setTargetPort(port));
     }
 
-    /** A connection for flows of datagrams to the task. */
+    /** Opens a tunnel for UDP flows to a task. */
     CompletableFuture<Channel> connectForDatagrams(EventLoop loop, RouteTarget target, int port) {
         return connect(loop, target, PassageRequest.newBuilder().setDatagramPort(port));
     }
@@ -65,9 +70,9 @@ public final class TunnelDialer {
         return attempt.connection;
     }
 
-    /** Both sides have said all on a connection that {@link #connect} gave: it may serve another one. */
+    /** Releases a channel from {@link #connect} for reuse, after both sides have half-closed. */
     public static void giveBack(Channel connection) {
-        Optional.ofNullable(connection.pipeline().get(TunnelConnection.class)).ifPresent(TunnelConnection::leave); // None if it was closed since.
+        Optional.ofNullable(connection.pipeline().get(TunnelConnection.class)).ifPresent(TunnelConnection::leave); // Absent if closed.
     }
 
     private final class Attempt {
@@ -85,7 +90,8 @@ public final class TunnelDialer {
         void begin() {
             Optional<TunnelConnection> spare = spares.take(way);
             if (spare.isPresent()) {
-                // It may have been ended just now; then the task knows nothing of the request yet.
+                // The pooled connection may have just been closed. The task has then not seen the request, so a retry
+                // is safe.
                 ask(spare.get(), _ -> lookUp());
             } else {
                 lookUp();
@@ -149,7 +155,7 @@ public final class TunnelDialer {
             ask(line, this::fail);
         }
 
-        /** What is wrong with a certificate says only the one who looked at it. */
+        /** Unwraps a certificate error, because only that exception describes what is wrong with the certificate. */
         private static Throwable reason(Throwable failure) {
             return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                     .filter(CertificateException.class::isInstance)
@@ -157,20 +163,25 @@ public final class TunnelDialer {
                     .orElse(failure);
         }
 
-        /** Whoever took over the address of a node gets none of its connections. */
+        /**
+         * Verifies the peer's node id, so that a node that took over another node's address receives none of its
+         * connections.
+         */
         private Optional<Throwable> objection(String peer) {
             return peer.equals(way.nodeId()) && !removed.test(peer)
                     ? Optional.empty()
                     : Optional.of(new IOException("node " + peer + " answers at " + way.address()));
         }
 
-        /** @param broken what to do when the connection turns out to be closed */
+        /**
+         * @param onClosed called if the connection turns out to be closed
+         */
         private void ask(TunnelConnection line, Consumer<Throwable> broken) {
             CompletableFuture<Void> answer = line.ask(request);
             var _ = answer.whenComplete((_, refusal) -> {
                 if (refusal == null) {
                     if (!connection.complete(line.channel())) {
-                        ProxyChannels.close(line.channel()); // Too late.
+                        ProxyChannels.close(line.channel()); // The attempt has timed out.
                     }
                 } else if (line.channel().isActive()) {
                     fail(refusal);

@@ -18,13 +18,16 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the door open where others find it, also when the machine gets another address or the first manager's own address is learned. */
+/**
+ * Keeps the tunnel server listening at an address that other agents can reach. Rebinds when the host's address changes,
+ * or when the first manager's own address becomes known.
+ */
 public final class TunnelListeners implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TunnelListeners.class);
 
     private static final Duration LOOK = Duration.ofSeconds(2);
-    /** A port that was closed is free only when its selector has looked again. */
+    /** The maximum wait for this agent's previous port: a closed port is free only after the selector's next select. */
     private static final Duration RELEASE = Duration.ofSeconds(2);
     private static final Duration SOON = Duration.ofMillis(10);
 
@@ -33,7 +36,7 @@ public final class TunnelListeners implements AutoCloseable {
     private final Supplier<List<String>> managers;
     private final Thread thread = Thread.ofVirtual().name("traffic-door").unstarted(this::run);
     private final CountDownLatch firstLook = new CountDownLatch(1);
-    // Only its thread.
+    // Accessed only by the reconcile thread.
     private Optional<TunnelAddress> place = Optional.empty();
     private Optional<Channel> open = Optional.empty();
     private String trouble = "";
@@ -41,25 +44,30 @@ public final class TunnelListeners implements AutoCloseable {
     private volatile String address = "";
     private volatile int port = TunnelAddress.USUAL_PORT;
 
-    /** @param managers their addresses as far as they are known */
+    /**
+     * @param managers supplies the known manager addresses
+     */
     public TunnelListeners(TunnelServer door, TunnelOptions said, Supplier<List<String>> managers) {
         this.door = door;
         this.said = said;
         this.managers = managers;
     }
 
-    /** Returns when the door is open or it is known that it can't be, but does not wait for names that nobody finds. */
+    /**
+     * Starts listening. Returns when the first attempt has succeeded or failed, or after the timeout if name resolution
+     * hangs.
+     */
     public void start(Duration timeout) throws InterruptedException {
         thread.start();
         boolean _ = firstLook.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** HOST:PORT for other agents; empty while the door is shut. */
+    /** Returns the HOST:PORT for other agents; empty while the server is not listening. */
     public String address() {
         return address;
     }
 
-    /** On which it listens, or did last. */
+    /** Returns the port on which the server listens, or last listened. */
     public int port() {
         return port;
     }
@@ -79,7 +87,7 @@ public final class TunnelListeners implements AutoCloseable {
     private void look() throws InterruptedException {
         Optional<TunnelAddress> wanted =
                 said.advertisedHost().or(this::own).map(own -> TunnelAddress.of(said, own, LocalAddress::isLoopback));
-        // An address that is lost for a moment is most likely the next one too.
+        // Keep listening while no address is available: an address that is lost briefly usually comes back.
         if (wanted.isPresent() && (open.isEmpty() || !wanted.equals(place))) {
             boolean wasOurs = open.isPresent() && port == wanted.get().port();
             shut();
@@ -119,7 +127,9 @@ public final class TunnelListeners implements AutoCloseable {
         }
     }
 
-    /** Several agents of one machine can't all have the usual port. */
+    /**
+     * Falls back to an ephemeral port if allowed, because several agents on one host cannot all use the default port.
+     */
     private Channel bind(TunnelAddress wanted, Deadline released) throws IOException, InterruptedException {
         while (true) {
             try {

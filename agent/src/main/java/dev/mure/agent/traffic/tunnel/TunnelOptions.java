@@ -4,14 +4,12 @@ import dev.mure.node.NodeAddress;
 import java.util.Optional;
 
 /**
- * What a user says of the place at which other agents find this one.
+ * The user's options for the address of the tunnel server.
  *
- * @param advertisedHost
- *            empty: the address from which it reaches its managers
- * @param advertisedPort
- *            empty: that on which it listens
- * @param listen
- *            empty: the usual port, on all addresses or on loopback, as others are to reach it
+ * @param advertisedHost empty for the address from which this host reaches its managers
+ * @param advertisedPort empty for the listen port
+ * @param listen empty for the default port, on loopback if the advertised host is a loopback address and otherwise on
+ *     all addresses
  */
 public record TunnelOptions(Optional<String> advertisedHost, Optional<Integer> advertisedPort,
         Optional<NodeAddress> listen) {

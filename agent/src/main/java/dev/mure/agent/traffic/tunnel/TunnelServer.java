@@ -36,15 +36,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where agents of other nodes come in with connections for tasks of this one. Each says which task and port it wants, and gets a connection to
- * that or hears why not.
+ * Accepts tunnel connections from the agents of other nodes. Each request names a local task and port, and is either
+ * connected to it or rejected with a reason.
  */
 public final class TunnelServer {
 
     private static final Logger log = LoggerFactory.getLogger(TunnelServer.class);
 
     private static final Duration HANDSHAKE = Duration.ofSeconds(5);
-    /** Longer than agents keep connections that they don't use. */
+    /** Longer than agents keep idle connections in their pools. */
     private static final Duration SILENCE = Duration.ofSeconds(60);
     private static final int MAX_SILENT = 2_000;
 
@@ -57,7 +57,9 @@ public final class TunnelServer {
     private final IdleTracker<Channel> silent = new IdleTracker<>(MAX_SILENT);
     private final ChannelGroup lines = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-    /** @param removed whether a node, known by its id, was removed from the cluster */
+    /**
+     * @param isRemoved tests whether a node id was removed from the cluster
+     */
     public TunnelServer(EventLoopGroup loops, SslContext tls, LocalTaskDialer tasks, Predicate<String> removed, ConnectionLimiter passages,
             FlowLimiter flows) {
         this.loops = loops;
@@ -68,7 +70,7 @@ public final class TunnelServer {
         this.flows = flows;
     }
 
-    /** Opens it at one more address; close the channel to shut it there. Blocks. */
+    /** Starts listening on one more address; close the returned channel to stop. Blocks. */
     Channel open(InetSocketAddress address) throws IOException, InterruptedException {
         var bound = new ServerBootstrap().group(loops)
                 .channel(NioServerSocketChannel.class)
@@ -92,7 +94,7 @@ public final class TunnelServer {
         return bound.channel();
     }
 
-    /** Serves nobody any more but those connections that are being passed on. */
+    /** Closes all tunnel connections except those that are relaying a TCP connection. */
     public void end() {
         lines.stream().filter(line -> !isPassage(line)).forEach(ProxyChannels::close);
     }
@@ -101,7 +103,7 @@ public final class TunnelServer {
         return line.pipeline().get(Requests.class) == null && line.pipeline().get(DatagramTunnelHandler.class) == null;
     }
 
-    /** Waits for a request. */
+    /** Handles an idle tunnel connection that is waiting for a request. */
     private final class Requests extends ChannelInboundHandlerAdapter {
 
         private Optional<ScheduledFuture<?>> limit = Optional.empty();
@@ -146,14 +148,14 @@ public final class TunnelServer {
                 ProxyChannels.close(channel);
                 return;
             }
-            // It counts from now on: until the task has taken it nothing else would keep this process from ending.
+            // Count the connection now: until the task accepts it, nothing else would keep this process from exiting.
             if (!passages.beginIfStillPossible()) {
                 refuse(context, new IOException("the agent of this node "
                         + (passages.areEnding() ? "ends" : "passes on as many connections as it may")));
                 return;
             }
             if (request.getDatagramPort() != 0) {
-                passages.found(); // Datagrams find another way.
+                passages.found(); // Flows can be rerouted, so they do not count.
                 passages.end();
                 letDatagramsThrough(context, request);
                 return;
@@ -202,7 +204,7 @@ public final class TunnelServer {
             var _ = channel.writeAndFlush(PassageAnswer.getDefaultInstance());
             var _ = TcpRelay.between(channel, task).whenComplete((_, _) -> passages.end()).thenRun(() -> {
                 ProxyChannels.close(task);
-                // Tells the other agent that it may use the connection again.
+                // Signal to the other agent that it may reuse the connection.
                 channel.pipeline().addLast(new Requests());
                 channel.config().setAutoRead(true);
                 var _ = channel.writeAndFlush(PassageAnswer.getDefaultInstance());

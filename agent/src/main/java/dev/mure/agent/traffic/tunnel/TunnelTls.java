@@ -16,7 +16,7 @@ import java.util.Set;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
-/** TLS between agents: both sides show the certificate of a node of this cluster, whatever its role. */
+/** Mutual TLS between agents: each side presents the certificate of a node of this cluster, with any role. */
 public final class TunnelTls {
 
     private static final Set<NodeRole> ALL = EnumSet.allOf(NodeRole.class);
@@ -28,7 +28,7 @@ public final class TunnelTls {
     }
 
     public static SslContext client(NodeTls node) {
-        // Nodes are known by their ids, which the certificate has, and not by their names.
+        // No hostname verification: nodes are identified by the node id in their certificate.
         return build(SslContextBuilder.forClient().keyManager(node.keyManager()).endpointIdentificationAlgorithm(null),
                 node);
     }
@@ -42,7 +42,7 @@ public final class TunnelTls {
         }
     }
 
-    /** The id of the node at the other end, after the handshake. */
+    /** Returns the node id of the peer. Call it only after the handshake. */
     static String peer(Channel channel) {
         try {
             return NodeIdentity.of((X509Certificate) channel.pipeline().get(SslHandler.class).engine().getSession()

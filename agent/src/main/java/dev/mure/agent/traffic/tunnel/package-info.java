@@ -1,4 +1,7 @@
-/** From agent to agent: the door through which others reach the tasks of this node, and the ways to those of others. */
+/**
+ * Tunnels between agents: the server through which other agents reach this node's tasks, and the dialers that reach the
+ * tasks of other nodes.
+ */
 @NullMarked
 package dev.mure.agent.traffic.tunnel;
 

@@ -5,17 +5,17 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A version of the engine's API, as `1.41`. */
+/** A version of the engine's API, such as {@code 1.41}. */
 public record ApiVersion(int major, int minor) {
 
-    /** What this agent was written for. */
+    /** The newest version that this agent supports. */
     public static final ApiVersion OURS = new ApiVersion(1, 50);
 
     private static final Pattern TEXT = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
     private static final Comparator<ApiVersion> ORDER =
             Comparator.comparingInt(ApiVersion::major).thenComparingInt(ApiVersion::minor);
 
-    /** The newest one that both sides know; empty when the engine does not say any. */
+    /** Returns the newest version that both sides support; empty if the engine reports no valid version. */
     public static Optional<ApiVersion> common(String engines) {
         Matcher text = TEXT.matcher(engines.strip());
         return text.matches()
@@ -24,7 +24,7 @@ public record ApiVersion(int major, int minor) {
                 : Optional.empty();
     }
 
-    /** Whether it has what came with another. */
+    /** True if this version is the given one or newer. */
     public boolean has(ApiVersion since) {
         return ORDER.compare(this, since) >= 0;
     }

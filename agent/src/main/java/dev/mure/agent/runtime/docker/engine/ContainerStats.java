@@ -29,16 +29,22 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What containers use, in the engine's own figures: those of {@code docker stats}, wherever the engine and its control groups are. */
+/**
+ * Reads the resource usage of containers from the engine's stats API. The values match {@code docker stats}, wherever
+ * the engine and its cgroups are.
+ */
 public final class ContainerStats {
 
-    /** Engines before 25 look once a second at all containers that are asked for: one after the other would take a second each. */
+    /**
+     * Engines before 25 sample all requested containers together once a second, so sequential requests would take a
+     * second each.
+     */
     private static final int AT_ONCE = 256;
     private static final int NOT_FOUND = 404;
 
     private ContainerStats() {}
 
-    /** Those that the engine has told of within the limit. */
+    /** Returns the readings that the engine delivered within the timeout. */
     public static UsageSample read(EngineConnection engine, List<ContainerRef> containers, Duration limit)
             throws InterruptedException {
         Deadline end = Deadline.in(limit);
@@ -77,7 +83,7 @@ public final class ContainerStats {
     private static Optional<Reading> read(EngineConnection engine, ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            // Without one-shot the engine waits for a second look.
+            // Without one-shot the engine waits for a second sample.
             return parse(engine.stream("stats", Method.GET,
                     "/containers/" + container.id() + "/stats?stream=false&one-shot=true",
                     response -> new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8)));
@@ -89,10 +95,10 @@ public final class ContainerStats {
         }
     }
 
-    /** Empty for a container that does not run. */
+    /** Parses a stats response. Returns empty if the container is not running. */
     static Optional<Reading> parse(String json) throws ContainerRuntimeException {
         if (json.isBlank()) {
-            return Optional.empty(); // It was removed while the engine looked.
+            return Optional.empty(); // The container was removed during the request.
         }
         try {
             JsonElement stats = JsonParser.parseString(json);
@@ -103,7 +109,7 @@ public final class ContainerStats {
             long charged = number(stats, "memory_stats", "usage").orElseThrow(() -> new ContainerRuntimeException(
                     ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "its container engine has no control group for memory: see the warnings of 'docker info'"));
-            // Control groups of version 1 have both, and the second leaves out the groups below.
+            // cgroup v1 has both fields, and the second excludes child cgroups.
             long atHand = number(stats, "memory_stats", "stats", "total_inactive_file")
                     .or(() -> number(stats, "memory_stats", "stats", "inactive_file"))
                     .orElse(0L);

@@ -24,14 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls of one engine: typed ones by the library's commands, and streams read directly on the calling thread, for which the
- * library would take a thread each. Makes one kind of failure of all that can go wrong.
+ * Client for one container engine. Typed calls use the docker-java commands; streams are read directly on the calling
+ * thread, because the library would use one thread per stream. Transport failures of every kind are mapped to one
+ * exception.
  */
 public final class EngineConnection implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(EngineConnection.class);
 
-    /** One connection per running container, which waits for its end, and some for everything else. */
+    /** One connection per running container, to wait for its exit, plus some for all other calls. */
     private static final int MAX_CONNECTIONS = 4_096;
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
     private static final Duration PING_LIMIT = Duration.ofSeconds(20);
@@ -40,24 +41,26 @@ public final class EngineConnection implements AutoCloseable {
     private final DockerClientConfig config;
     private final DockerHttpClient http;
     private final AtomicInteger losses = new AtomicInteger();
-    /** Empty until the engine has told its version, and again when it was out of reach: another one may come back. */
+    /**
+     * Empty until the API version is negotiated. Reset when the engine is unreachable, because it may come back as a
+     * different version.
+     */
     private volatile Optional<Dialect> dialect = Optional.empty();
 
     /**
-     * How to talk to the engine that is there.
+     * A client bound to the negotiated API version.
      *
-     * @param version
-     *            empty if the engine does not say any
+     * @param version empty if the engine reports no version
      */
     private record Dialect(Optional<ApiVersion> version, DockerClient client) {
 
-        /** What paths begin with. */
+        /** Returns the version prefix of request paths. */
         String prefix() {
             return version.map(spoken -> "/v" + spoken).orElse("");
         }
     }
 
-    /** A call that the engine refused, with its HTTP status and its own words. */
+    /** An error response from the engine, with its HTTP status and message. */
     public static final class Refused extends Exception {
 
         private static final long serialVersionUID = 1L;
@@ -80,17 +83,16 @@ public final class EngineConnection implements AutoCloseable {
         }
     }
 
-    /** Reads the answer to a streamed call. */
+    /** Reads the response of a streaming call. */
     @FunctionalInterface
     public interface Reader<T> {
         T read(DockerHttpClient.Response response) throws IOException;
     }
 
     /**
-     * Does not connect yet.
+     * Creates the client without connecting.
      *
-     * @param address
-     *            `unix:///path` or `tcp://host:port`
+     * @param address `unix:///path` or `tcp://host:port`
      */
     public EngineConnection(String address) {
         this.address = address;
@@ -98,7 +100,7 @@ public final class EngineConnection implements AutoCloseable {
         this.http = open();
     }
 
-    /** Without the user's `config.json`, which the library reads only once, and which ends the agent if it is broken. */
+    /** Ignores the user's `config.json`: the library reads it only once, and a malformed file would crash the agent. */
     private DefaultDockerClientConfig.Builder builder() {
         return DefaultDockerClientConfig.createDefaultConfigBuilder().withDockerHost(address)
                 .withDockerConfig("/dev/null");
@@ -113,10 +115,10 @@ public final class EngineConnection implements AutoCloseable {
     }
 
     /**
-     * Asks on a new connection. An engine that is shutting down takes none any more, while it still tells of ends on those that it has.
+     * Pings the engine on a new connection. An engine that is shutting down accepts no new connections, but still
+     * reports container exits on existing ones.
      *
-     * @throws ContainerRuntimeException
-     *             UNREACHABLE when it does not answer
+     * @throws ContainerRuntimeException UNREACHABLE if the engine does not respond
      */
     public void requireOpen() throws ContainerRuntimeException, InterruptedException {
         String what = "ping";
@@ -131,7 +133,7 @@ public final class EngineConnection implements AutoCloseable {
         }
     }
 
-    /** The newest version of its API that the engine knows; empty if it does not say. */
+    /** Returns the newest API version that the engine supports; empty if it reports none. */
     private static String ping(DockerHttpClient http) {
         DockerHttpClient.Request ping =
                 DockerHttpClient.Request.builder().method(DockerHttpClient.Request.Method.GET).path("/_ping").build();
@@ -140,12 +142,14 @@ public final class EngineConnection implements AutoCloseable {
         }
     }
 
-    /** How often the engine was out of reach. What was learned of it before the last time may not be true any more. */
+    /** Returns the number of times the engine was unreachable. Engine data cached before the last time may be stale. */
     public int losses() {
         return losses.get();
     }
 
-    /** The version of the API that is spoken; for use within {@link #call}, as the engine may have to be asked. */
+    /**
+     * Returns the negotiated API version. Use it only inside {@link #call}, because it may have to query the engine.
+     */
     public Optional<ApiVersion> version() {
         return dialect().version();
     }
@@ -164,14 +168,11 @@ public final class EngineConnection implements AutoCloseable {
     }
 
     /**
-     * A call of the library's client.
+     * Executes a call with the docker-java client.
      *
-     * @param what
-     *            the call in words, for messages
-     * @throws Refused
-     *             the engine's answer, when it is an error
-     * @throws ContainerRuntimeException
-     *             UNREACHABLE
+     * @param operation a description of the call, for error messages
+     * @throws EngineApiException if the engine responds with an error
+     * @throws ContainerRuntimeException UNREACHABLE if the engine does not respond
      */
     public <T> T call(String what, Duration limit, Function<DockerClient, T> call)
             throws Refused, ContainerRuntimeException, InterruptedException {
@@ -184,19 +185,19 @@ public final class EngineConnection implements AutoCloseable {
         }
     }
 
-    /** A call without a useful answer. */
+    /** Executes a call and discards its result. */
     public void run(String what, Duration limit, Function<DockerClient, ?> call)
             throws Refused, ContainerRuntimeException, InterruptedException {
         Object _ = call(what, limit, call.andThen(_ -> Boolean.TRUE));
     }
 
-    /** A call whose answer comes bit by bit, read on the calling thread for as long as it takes. */
+    /** Executes a call with a streaming response, which is read on the calling thread without a timeout. */
     public <T> T stream(String what, DockerHttpClient.Request.Method method, String path, Reader<T> reader)
             throws Refused, ContainerRuntimeException, InterruptedException {
         return stream(what, method, path, Map.of(), reader);
     }
 
-    /** The same with headers. */
+    /** Executes a streaming call with additional request headers. */
     public <T> T stream(String what, DockerHttpClient.Request.Method method, String path, Map<String, String> headers,
             Reader<T> reader) throws Refused, ContainerRuntimeException, InterruptedException {
         try (DockerHttpClient.Response response = http.execute(DockerHttpClient.Request.builder().method(method)
@@ -236,10 +237,10 @@ public final class EngineConnection implements AutoCloseable {
                 "container engine at " + address + " does not answer (" + what + "): " + root.getMessage(), e);
     }
 
-    /** The engine's errors are JSON: {@code {"message":"..."}}. */
+    /** Parses an error response. The engine's errors are JSON: {@code {"message":"..."}}. */
     public static Refused refused(int status, String body) {
         String text = body.strip();
-        // The library puts the status before the body.
+        // docker-java prefixes the body with the status.
         String json = text.startsWith("Status ") && text.contains(": ") ? text.substring(text.indexOf(": ") + 2) : text;
         try {
             if (JsonParser.parseString(json) instanceof JsonObject object && object.has("message")) {

@@ -9,12 +9,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Who is to blame for what an engine says. By the words, since engines give the same status to most of them; they are those of
- * Docker Engine 20.10 to 28, of Podman, which writes some of them in small letters, and of the registries' specification.
+ * Classifies engine errors by cause. Matches on the message, because engines return the same status for most errors.
+ * The patterns cover Docker Engine 20.10 to 28, Podman (which writes some messages in lower case) and the registry
+ * specification.
  */
 public final class EngineErrors {
 
-    /** The registry was reached and won't give that image: another node would hear the same. */
+    /** The registry was reached and does not serve the image; another node would get the same response. */
     private static final Pattern REGISTRY_SAYS_NO = Pattern.compile(
             "manifest unknown|name unknown|not found: |not found$|does not exist|no matching manifest"
                     + "|access denied|access to the resource is denied|^denied: |: denied: |unauthorized|403 forbidden"
@@ -22,22 +23,22 @@ public final class EngineErrors {
     private static final Pattern MACHINE = Pattern.compile(
             "no space left|disk quota|read-only file system|input/output error|cannot allocate memory"
                     + "|resource temporarily unavailable|too many open files|device or resource busy|dial unix");
-    /** Of the engine's own work. */
+    /** Failures of the engine's own operations. */
     private static final Pattern ENGINE = Pattern.compile(
             "timeout|timed out|deadline exceeded|connection refused|connection reset"
                     + "|cgroup|container networking|failed to create endpoint");
-    /** It counts requests, or has trouble of its own. */
+    /** The registry is rate-limiting or has a server error. */
     private static final Pattern REGISTRY_BUSY = Pattern.compile(
             "toomanyrequests|too many requests|http (?:status: )?(?:429|5\\d\\d)"
                     + "|: 5\\d\\d (?:internal server error|bad gateway|service unavailable|gateway time-?out)");
     private static final Pattern REGISTRY_AWAY = Pattern.compile(
             "timeout|timed out|deadline exceeded|connection refused|connection reset|broken pipe|\\beof\\b|no such host"
                     + "|name resolution|server misbehaving|network is unreachable|no route to host|no progress for");
-    /** What another node may have, whatever status the engine gives to it. */
+    /** Missing resources that another node may have, regardless of the status that the engine returns. */
     private static final Pattern NODE_LACKS = Pattern.compile(
             "port is already allocated|address already in use|cannot assign requested address|external connectivity"
                     + "|range of cpus is from|bind source path does not exist");
-    /** The kernel was asked to run the command and refused. */
+    /** The kernel failed to execute the command. */
     private static final Pattern COMMAND = Pattern.compile(
             "exec: \".*\": |executable file not found|exec format error|exec user process");
     private static final Pattern SPEC = Pattern.compile(
@@ -50,22 +51,25 @@ public final class EngineErrors {
 
     private EngineErrors() {}
 
-    /** A container that was not created because the engine lacks the image. */
+    /** Returns true if container creation failed because the engine does not have the image. */
     public static boolean isMissingImage(int status, String reason) {
         return status == NOT_FOUND && reason.toLowerCase(Locale.ROOT).contains("no such image");
     }
 
-    /** A container that is not there; a command in it that is missing gets the same status. */
+    /**
+     * Returns true if the container does not exist. The status alone is ambiguous: a missing command in the container
+     * also returns 404.
+     */
     public static boolean isMissingContainer(int status, String reason) {
         return status == NOT_FOUND && reason.toLowerCase(Locale.ROOT).contains("no such container");
     }
 
-    /** A network that a container is to be in and that is not there. */
+    /** Returns true if one of the container's networks does not exist. */
     public static boolean isMissingNetwork(int status, String reason) {
         return status == NOT_FOUND && NO_NETWORK.matcher(reason).find();
     }
 
-    /** A pull that failed. */
+    /** Classifies a failed pull. */
     public static Kind ofPull(ImageName image, String reason) {
         String words = withoutName(reason, image);
         if (REGISTRY_BUSY.matcher(words).find()) {
@@ -80,19 +84,19 @@ public final class EngineErrors {
         return REGISTRY_SAYS_NO.matcher(words).find() ? Kind.IMAGE : Kind.INFRASTRUCTURE;
     }
 
-    /** Whether a registry that gives nothing at the moment was reached. */
+    /** Returns true if the registry was reached but is rate-limiting or has a server error. */
     public static boolean isBusy(ImageName image, String reason) {
         return REGISTRY_BUSY.matcher(withoutName(reason, image)).find();
     }
 
-    /** A container that the engine, which has the image, did not create. */
+    /** Classifies a failure to create a container whose image is present. */
     public static Kind ofCreate(int status, String reason) {
         return reason.toLowerCase(Locale.ROOT).contains("invalid reference")
                 ? Kind.IMAGE
                 : ofStart(status, reason);
     }
 
-    /** A container that the engine did not start. */
+    /** Classifies a failure to start a container. */
     public static Kind ofStart(int status, String reason) {
         String words = reason.toLowerCase(Locale.ROOT);
         if (COMMAND.matcher(words).find()) {
@@ -104,7 +108,7 @@ public final class EngineErrors {
         if (status < SERVER_ERROR) {
             return Kind.APPLICATION;
         }
-        // What the OCI runtime refuses is the spec's or the image's fault, unless it is the machine that is in its way.
+        // An OCI runtime error is caused by the spec or the image, unless the message points to the host or the engine.
         return SPEC.matcher(words).find() && !MACHINE.matcher(words).find() && !ENGINE.matcher(words).find()
                 ? Kind.APPLICATION
                 : Kind.INFRASTRUCTURE;
@@ -114,12 +118,14 @@ public final class EngineErrors {
         return new ContainerRuntimeException(Kind.NO_SUCH_CONTAINER, e.reason(), e);
     }
 
-    /** What was no more than a question, or an order that every engine can follow. */
+    /** Wraps the failure of a read-only call, or of a command that any working engine can execute. */
     public static ContainerRuntimeException infrastructure(Refused e) {
         return new ContainerRuntimeException(Kind.INFRASTRUCTURE, e.reason(), e);
     }
 
-    /** An image may be called `timeout`. */
+    /**
+     * Removes the image name from the message if the name itself matches a pattern: an image may be named `timeout`.
+     */
     private static String withoutName(String reason, ImageName image) {
         String words = reason.toLowerCase(Locale.ROOT);
         String name = image.name().toLowerCase(Locale.ROOT);

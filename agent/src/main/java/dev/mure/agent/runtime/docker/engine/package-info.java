@@ -1,4 +1,4 @@
-/** The connection to a container engine, and what its refusals mean. */
+/** The connection to a container engine, and the classification of its errors. */
 @NullMarked
 package dev.mure.agent.runtime.docker.engine;
 

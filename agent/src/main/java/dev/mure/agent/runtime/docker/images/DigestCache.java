@@ -5,7 +5,9 @@ import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/** A bounded cache of facts about images with a digest. These never change, and registries limit the number of requests. */
+/**
+ * A bounded cache of image metadata, keyed by digest. The metadata is immutable, and registries rate-limit requests.
+ */
 final class DigestCache<T> {
 
     private static final int CAPACITY = 500;

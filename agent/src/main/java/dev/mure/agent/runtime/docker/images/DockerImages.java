@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** The engine's images that agents of this node pulled. */
+/** Lists and removes the engine's images that this node's agent pulled. */
 public final class DockerImages implements ImageStore {
 
     private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
@@ -49,7 +49,7 @@ public final class DockerImages implements ImageStore {
                 if (isInUse(known.get())) {
                     return false;
                 }
-                // Never by force: that takes the images of stopped containers.
+                // Never force the removal: that would delete the images of stopped containers.
                 engine.run("remove image " + known.get().name(), REMOVE_LIMIT,
                         docker -> docker.removeImageCmd(known.get().name()).exec());
             }
@@ -66,9 +66,9 @@ public final class DockerImages implements ImageStore {
     }
 
     /**
-     * An image that is there.
+     * An image that is present in the engine.
      *
-     * @param name with which ours goes, and nobody else's
+     * @param name the reference to remove, chosen so that other users' references to the image remain
      */
     private record Known(String name, String id) {}
 
@@ -77,12 +77,14 @@ public final class DockerImages implements ImageStore {
         String byDigest = image.name() + "@" + image.version();
         Optional<InspectImageResponse> found = inspect(byDigest);
         if (found.isPresent()) {
-            // The tag goes with the digest if the pull brought it and it still is that image's; who has other names for it keeps it by these.
+            // Remove by tag only if the pull created the tag and the tag still points to this image. Any other tags
+            // keep the image in the engine.
             ImageName tagged = image.withoutDigest();
             boolean byTag = ours.byTag() && digests.present(tagged).equals(Optional.of(image));
             return Optional.of(new Known(byTag ? tagged.reference() : byDigest, id(found.get())));
         }
-        // With containerd's store an image whose tag went to another one has no name but the digest.
+        // In the containerd image store, an image whose tag has moved to another image can be addressed only by its
+        // digest.
         return inspect(image.version())
                 .filter(nameless -> Objects.requireNonNullElse(nameless.getRepoTags(), List.of()).isEmpty())
                 .map(nameless -> new Known(image.version(), id(nameless)));
@@ -104,7 +106,7 @@ public final class DockerImages implements ImageStore {
         }
     }
 
-    /** Stopped containers count: `docker start` needs it. */
+    /** Includes stopped containers, because `docker start` needs the image. */
     private boolean isInUse(Known image) throws Refused, ContainerRuntimeException, InterruptedException {
         return engine.call("list containers", ASK_LIMIT, docker -> docker.listContainersCmd().withShowAll(true).exec())
                 .stream()

@@ -16,11 +16,14 @@ public record Emulators(Path directory) {
     public static final Emulators OF_KERNEL = new Emulators(Path.of("/proc/sys/fs/binfmt_misc"));
 
     private static final String ENABLED = "enabled";
-    /** An ELF header from its magic number up to and including {@code e_machine}. */
+    /** Matches an ELF header from its magic number up to and including {@code e_machine}. */
     private static final String ELF_HEADER = "7f454c46[0-9a-f]{32}";
     private static final int HEADER_DIGITS = 40;
 
-    /** The architectures as images name them, sorted; none if binfmt_misc is not mounted or is switched off. */
+    /**
+     * Returns the emulated architectures by their OCI names, sorted; empty if binfmt_misc is not mounted or is
+     * disabled.
+     */
     public List<String> architectures() {
         if (!lines(directory.resolve("status")).contains(ENABLED)) {
             return List.of();
@@ -32,7 +35,9 @@ public record Emulators(Path directory) {
         }
     }
 
-    /** Without the flag F the kernel looks for the emulator inside the container, where it is not. */
+    /**
+     * Requires the F flag: without it the kernel resolves the emulator inside the container, where it does not exist.
+     */
     private static Optional<String> architecture(List<String> handler) {
         String magic = value(handler, "magic ");
         String header = magic.substring(0, Math.min(magic.length(), HEADER_DIGITS));
@@ -69,7 +74,7 @@ public record Emulators(Path directory) {
                 .orElse("");
     }
 
-    /** The file {@code register} can't be read, and a handler may be removed at any time. */
+    /** Ignores read errors: the file {@code register} is write-only, and a handler may be removed at any time. */
     private static List<String> lines(Path file) {
         try {
             return Files.readAllLines(file, StandardCharsets.ISO_8859_1);

@@ -19,15 +19,17 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Finds out which image exactly a name means: on this machine, and in its registry. */
+/** Resolves image names to digests, in the local engine and in the registry. */
 public final class ImageDigests {
 
     private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
     private static final int NOT_FOUND = 404;
-    /** By which an engine says that containerd keeps its images. */
+    /** The driver status that identifies the containerd image store. */
     private static final String CONTAINERD_STORE = "io.containerd.snapshotter.v1";
 
-    /** Older engines ask the first mirror that answers, and nobody else. */
+    /**
+     * Engines with an older API version query only the first mirror that responds, and never fall back to the registry.
+     */
     private static final ApiVersion BEYOND_MIRRORS = new ApiVersion(1, 44);
 
     private final EngineConnection engine;
@@ -37,14 +39,18 @@ public final class ImageDigests {
         this.engine = engine;
     }
 
-    /** The image that the engine has, with the registry's digest if it knows one; empty when it does not have it. */
+    /**
+     * Returns the engine's local image, with its registry digest if the engine has one; empty if the image is not
+     * present.
+     */
     public Optional<ImageName> present(ImageName image) throws Refused, ContainerRuntimeException, InterruptedException {
         return inspect(image).map(found -> exactly(image, found));
     }
 
     /**
-     * The same with a digest only if other nodes can know it too. Containerd's store gives one to every image, also to those that were built
-     * here: of these it is sure of what an agent pulled.
+     * Like {@link #findLocal}, but includes the digest only if other nodes can resolve it too. The containerd store
+     * assigns a digest to every image, including local builds, so there the digest is trusted only if an agent pulled
+     * the image.
      */
     public Optional<ImageName> presentForAll(ImageName image, PulledImages pulled)
             throws Refused, ContainerRuntimeException, InterruptedException {
@@ -82,11 +88,11 @@ public final class ImageDigests {
     }
 
     /**
-     * What the registry says that the tag means now; empty if the engine has an image of that name that came from no registry. It is looked
-     * for first: a registry may have a stranger's image of the same name.
+     * Returns the digest that the tag currently has in the registry; empty if the engine has a local-only image of that
+     * name. The local image is checked first, because a registry may have an unrelated image with the same name.
      *
-     * @param limit for the registry's answer
-     * @throws ContainerRuntimeException IMAGE when every node would hear the same, else any other kind
+     * @param timeout for the registry's response
+     * @throws ContainerRuntimeException IMAGE if every node would get the same error, otherwise any other kind
      */
     public Optional<String> lookUp(RegistryAccess access, Duration limit) throws ContainerRuntimeException, InterruptedException {
         try {
@@ -107,7 +113,10 @@ public final class ImageDigests {
         }
     }
 
-    /** The platforms of an image with a digest, as its registry lists them. Engines list none for a single OCI manifest. */
+    /**
+     * Returns the platforms that the registry lists for an image with a digest. Engines list none for a single OCI
+     * manifest.
+     */
     List<ImagePlatform> platforms(RegistryAccess access, Duration limit) throws ContainerRuntimeException, InterruptedException {
         if (platforms.get(access.image()).isEmpty()) {
             try {
@@ -119,7 +128,10 @@ public final class ImageDigests {
         return platforms.get(access.image()).orElse(List.of());
     }
 
-    /** Whether a pull may find what this engine says is not there. */
+    /**
+     * Returns true if this engine resolves the image only through its mirrors, so that a pull may succeed where the
+     * lookup failed.
+     */
     private boolean asksMirrorsOnly(RegistryAccess access) throws ContainerRuntimeException, InterruptedException {
         try {
             return access.isOfHub()
@@ -136,7 +148,10 @@ public final class ImageDigests {
                 && info.getRegistryConfig().getMirrors() instanceof Collection<?> mirrors && !mirrors.isEmpty();
     }
 
-    /** With containerd's store local builds have digests too: only the registry knows whether it is one of its own. */
+    /**
+     * In the containerd store local builds have digests too, so only a registry query can show whether the image came
+     * from there.
+     */
     private boolean cameFromNoRegistry(ImageName present, RegistryAccess access, Duration limit)
             throws Refused, ContainerRuntimeException, InterruptedException {
         if (present.digest().isEmpty()) {

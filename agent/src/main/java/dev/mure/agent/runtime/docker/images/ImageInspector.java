@@ -36,16 +36,16 @@ public final class ImageInspector {
     }
 
     /**
-     * Describes an image with a digest as its registry has it, and any other as the engine has it.
+     * Describes an image from its registry if the name has a digest, otherwise from the engine's local copy.
      *
-     * @return empty if the engine does not have an image without a digest
+     * @return empty if the name has no digest and the engine does not have the image
      */
     public Optional<ImageDetails> describe(RegistryAccess access, Duration limit)
             throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
         if (image.digest().isEmpty()) {
             Optional<ImageDetails> own = local(image.reference(), limit);
-            // A registry may have the same tag for more platforms than that of this copy.
+            // The registry may have this tag for more platforms than the local copy's.
             return own.isPresent() && wasPulled(image)
                     ? own.map(copy -> copy.toBuilder().clearPlatforms().build())
                     : own;
@@ -55,7 +55,7 @@ public final class ImageInspector {
             return cached;
         }
         Deadline end = Deadline.in(limit);
-        // The engine's copy of an index has one platform only, so it can't stand in for this list.
+        // The engine's copy of an index has only one platform, so the list must come from the registry.
         List<ImagePlatform> platforms = digests.platforms(access, end.left());
         Optional<ImageDetails> config = local(image.reference(), end.left());
         if (config.isEmpty()) {
@@ -87,7 +87,7 @@ public final class ImageInspector {
         return get("/images/" + image + "/json", limit).map(ImageJson::details);
     }
 
-    /** Empty where only the engine gets through to the registry. The first task then reports the volumes. */
+    /** Returns empty if only the engine can reach the registry. The first task then reports the volumes. */
     private Optional<ImageDetails> remote(RegistryAccess access, Duration limit) throws InterruptedException {
         try {
             return TimedCall.make("the registry of " + access.image().reference(), limit,

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Reads the JSON in which engines and registries describe images. Engines capitalize the keys of the OCI format, so case is ignored. The
- * results are replicated to all managers, so their size is bounded.
+ * Parses the JSON in which engines and registries describe images. Keys are matched case-insensitively, because engines
+ * capitalize the keys of the OCI format. The results are replicated to all managers, so their size is bounded.
  */
 public final class ImageJson {
 
@@ -39,7 +39,7 @@ public final class ImageJson {
         throw new IOException("the answer is not a JSON object");
     }
 
-    /** Reads an image's configuration, or an engine's inspection of the image. */
+    /** Parses an image config, or the engine's inspect response for the image. */
     static ImageDetails details(JsonObject config) {
         return ImageDetails.newBuilder()
                 .addAllPlatforms(platforms(Stream.of(config)))
@@ -56,7 +56,7 @@ public final class ImageJson {
                 .toList();
     }
 
-    /** Skips the entries of an index that hold attestations. */
+    /** Parses the platforms of index entries, skipping attestation entries. */
     static List<ImagePlatform> platforms(Stream<JsonObject> entries) {
         return entries
                 .filter(entry -> text(entry, "architecture").matches(NAME) && text(entry, "os").matches(NAME))

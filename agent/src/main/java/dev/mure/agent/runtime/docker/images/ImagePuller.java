@@ -25,17 +25,17 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gets images from registries. A pull may take as long as it makes progress. */
+/** Pulls images from registries. A pull has no overall timeout as long as it makes progress. */
 public final class ImagePuller {
 
     private static final Logger log = LoggerFactory.getLogger(ImagePuller.class);
 
     private static final int MAX_PULLS = 3;
     private static final Pattern OTHER_PLATFORMS = Pattern.compile("no matching manifest|no match for platform");
-    /** Engines take half a minute to give up a registry of which nothing is heard. */
+    /** Time after which a silent registry is reported. Engines take half a minute to give up on it. */
     private static final Duration SILENCE = Duration.ofSeconds(3);
     private static final Duration LOOK = Duration.ofSeconds(1);
-    /** For the first that is heard. */
+    /** Maximum time until the first progress message. */
     private static final Duration ANSWER_LIMIT = Duration.ofMinutes(1);
 
     private final EngineConnection engine;
@@ -56,13 +56,11 @@ public final class ImagePuller {
     /**
      * Pulls one image.
      *
-     * @param access
-     *            to its registry
-     * @param silence
-     *            told that nothing is heard of the registry, and an empty line when something is
-     * @throws ContainerRuntimeException
-     *             IMAGE when the registry says that it does not exist or may not be read, REGISTRY when that is busy or out of reach,
-     *             INFRASTRUCTURE for all other trouble on the way, UNREACHABLE when it is the engine that does not answer
+     * @param access the image and the credentials for its registry
+     * @param onWait receives a message when the registry has not responded yet, and an empty string once it responds
+     * @throws ContainerRuntimeException IMAGE if the registry reports that the image does not exist or denies access,
+     *     REGISTRY if the registry is busy or unreachable, UNREACHABLE if the engine does not respond, INFRASTRUCTURE
+     *     for any other failure
      */
     public void pull(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
@@ -86,7 +84,10 @@ public final class ImagePuller {
         return error.filter(text -> OTHER_PLATFORMS.matcher(text).find()).isPresent();
     }
 
-    /** From an index the engine takes a foreign image only when it is told which. */
+    /**
+     * Retries with each emulated platform: the engine pulls a foreign image from an index only if the platform is
+     * specified.
+     */
     private Optional<String> pullEmulated(RegistryAccess access, Optional<String> nativeError, Consumer<String> silence)
             throws ContainerRuntimeException, InterruptedException {
         // In reverse order, 64-bit architectures come before their 32-bit predecessors.
@@ -99,7 +100,11 @@ public final class ImagePuller {
         return nativeError;
     }
 
-    /** @param platform empty for the engine's own */
+    /**
+     * Pulls until the pull finishes or stalls, and returns the error, if any.
+     *
+     * @param platform empty for the engine's native platform
+     */
     private Optional<String> pullWhileItProgresses(RegistryAccess access, String platform, Consumer<String> silence)
             throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
@@ -140,7 +145,7 @@ public final class ImagePuller {
         }
     }
 
-    /** The error that the engine reported, if any. */
+    /** Requests the pull and returns the error that the engine reported, if any. */
     private Optional<String> request(RegistryAccess access, String platform, AtomicLong lastProgress)
             throws ContainerRuntimeException, InterruptedException {
         try {
@@ -156,9 +161,9 @@ public final class ImagePuller {
     }
 
     /**
-     * Reads to the end what the engine tells of a pull.
+     * Reads the engine's pull progress stream to its end and returns the last error in it.
      *
-     * @throws IOException if it breaks off, or is not what an engine tells
+     * @throws IOException if the stream is truncated or malformed
      */
     public static Optional<String> lastError(Reader reader, AtomicLong lastProgress) throws IOException {
         JsonStreamParser messages = new JsonStreamParser(reader);

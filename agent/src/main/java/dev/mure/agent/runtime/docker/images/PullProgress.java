@@ -6,15 +6,15 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** What an engine has told of one pull. */
+/** Tracks the progress messages of one pull. */
 final class PullProgress {
 
-    /** By layer: what is done with it, and how far that is. */
+    /** The latest status and byte count of each layer. */
     private final Map<String, String> layers = new HashMap<>();
 
     /**
-     * Takes the next message. Returns whether it tells of progress: some engines repeat themselves ten times a second also while nothing
-     * comes from the registry.
+     * Records a message and returns true if it shows progress. Some engines repeat the same message ten times a second
+     * even while the registry sends nothing.
      */
     boolean advances(JsonObject message) {
         String reached = message.get("status") + " "
@@ -22,7 +22,7 @@ final class PullProgress {
         return !reached.equals(layers.put(String.valueOf(message.get("id")), reached));
     }
 
-    /** The error that a message tells of. Old engines have only `error`, and later ones are to drop it. */
+    /** Returns the error in a message, if any. Old engines send only `error`, which is deprecated in newer ones. */
     static Optional<String> error(JsonObject message) {
         JsonElement told = message.get("errorDetail") instanceof JsonObject detail && detail.has("message")
                 ? detail.get("message")

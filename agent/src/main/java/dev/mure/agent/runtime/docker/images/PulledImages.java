@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The images that agents of this node pulled, the oldest pull first. Others share the engine, and what they brought is not ours to remove;
- * so the list outlives the agent, in a file with a line for each image.
+ * The images that this node's agent pulled, oldest pull first. The engine is shared, and images that others pulled must
+ * not be removed, so the list is persisted across agent restarts in a file with one line per image.
  */
 public final class PulledImages {
 
@@ -25,10 +25,10 @@ public final class PulledImages {
     private static final String BY_DIGEST = "digest ";
 
     /**
-     * One of them.
+     * One pulled image.
      *
-     * @param image with its digest
-     * @param byTag whether the pull gave the engine the tag, too
+     * @param image the name with its digest
+     * @param byTag true if the pull also created the tag in the engine
      */
     record Pulled(ImageName image, boolean byTag) {
 
@@ -52,12 +52,12 @@ public final class PulledImages {
         this.images = images;
     }
 
-    /** A list that is forgotten with the agent. */
+    /** Creates a list that is not persisted. */
     public static PulledImages inMemory() {
         return new PulledImages(Optional.empty(), new ArrayList<>());
     }
 
-    /** Reads the file, if there is one. */
+    /** Loads the list from the file, if it exists. */
     public static PulledImages open(Path file) throws IOException {
         try {
             return new PulledImages(Optional.of(file), Files.readAllLines(file)
@@ -73,7 +73,7 @@ public final class PulledImages {
         return List.copyOf(images);
     }
 
-    /** It was pulled just now. */
+    /** Records an image as the most recently pulled. */
     public synchronized void add(ImageName image, boolean byTag) {
         Pulled pulled = new Pulled(image, byTag);
         images.removeIf(known -> known.image().equals(image));
@@ -92,7 +92,7 @@ public final class PulledImages {
             try {
                 DurableFile.replace(file.get(), images.stream().map(Pulled::line).collect(Collectors.joining()));
             } catch (IOException e) {
-                // Costs disk at worst: an image that is not on the list is never removed.
+                // At worst this wastes disk space: an image that is not on the list is never removed.
                 log.warn("Can't write {}: {}", file.get(), e.getMessage());
             }
         }

@@ -16,11 +16,11 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * How the engine gets into the registry of an image.
+ * An image with the credentials that the engine uses for its registry.
  *
- * @param login that came with the order, else that of the agent's user; empty if there is none
- * @param ofService whether it came with the order, so that every node has the same
- * @param trouble why the user's logins can't be read; empty if they can
+ * @param login the login from the assignment, otherwise that of the agent's user; empty if there is none
+ * @param loginFromService true if the login came with the assignment, so that every node has the same one
+ * @param loginError the reason why the user's logins could not be read; empty if they could
  */
 public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boolean ofService, String trouble) {
 
@@ -28,11 +28,11 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
             "no basic auth credentials|authentication required|unauthorized|incorrect username or password");
     private static final Pattern DENIED =
             Pattern.compile("denied|403 forbidden|authorization failed(?!: no basic auth)");
-    /** What containerd puts before whatever a registry has against somebody. */
+    /** The prefix that containerd adds to every authorization error of a registry. */
     private static final String PREFACE =
             "pull access denied, repository does not exist or may require authorization: ";
 
-    /** Looks for the login. */
+    /** Uses the service's login if there is one, otherwise looks up the login of the agent's user. */
     public static RegistryAccess to(ImageName image, Optional<StoredLogin> given, DockerLogins own)
             throws InterruptedException {
         if (given.isPresent()) {
@@ -41,12 +41,12 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
         try {
             return new RegistryAccess(image, own.find(RegistryName.of(image.name())), false, "");
         } catch (IOException e) {
-            // Most images need none.
+            // Most images need no login.
             return new RegistryAccess(image, Optional.empty(), false, String.valueOf(e.getMessage()));
         }
     }
 
-    /** The headers with which the engine is asked for something of the registry. */
+    /** Returns the authentication headers for engine requests that access the registry. */
     Map<String, String> headers() {
         return login.map(known -> Map.of("X-Registry-Auth", encoded(known))).orElse(Map.of());
     }
@@ -60,11 +60,11 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
             json.addProperty("identitytoken", known.identityToken());
         }
         json.addProperty("serveraddress", RegistryName.address(registry()));
-        // An engine takes what has a plus or a slash for no login at all.
+        // URL-safe Base64 is required: the engine treats a value with a plus or a slash as no login.
         return Base64.getUrlEncoder().encodeToString(json.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The only registry of which engines have mirrors. */
+    /** Docker Hub is the only registry for which engines use mirrors. */
     boolean isOfHub() {
         return registry().equals(RegistryName.HUB);
     }
@@ -74,27 +74,30 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
     }
 
     /**
-     * What an engine said when it did not get the image or news of it.
+     * Converts the error of a failed pull or lookup to an exception.
      *
-     * @param reason in its own words
+     * @param reason the engine's error message
      */
     ContainerRuntimeException failure(String reason) {
         return new ContainerRuntimeException(EngineErrors.ofPull(image, reason), explained(reason));
     }
 
-    /** Whether another node, which may have a login or the image, could do better. */
+    /** Returns true if another node, which may have a login or the image, could succeed. */
     boolean mayDifferElsewhere(String reason) {
         return EngineErrors.ofPull(image, reason) != ContainerRuntimeException.Kind.IMAGE
                 || (!ofService && (isAbout(LOGIN_WANTED, reason) || isAbout(DENIED, reason)));
     }
 
-    /** Whether the registry has no such image, as far as it tells. Some deny what they don't have, and then mention a login too. */
+    /**
+     * Returns true if the registry's error indicates that the image does not exist. Some registries deny access to
+     * unknown images, and then also mention a login.
+     */
     boolean isUnknown(String reason) {
         return EngineErrors.ofPull(image, reason) == ContainerRuntimeException.Kind.IMAGE
                 && (!isAbout(LOGIN_WANTED, reason) || isAbout(DENIED, reason));
     }
 
-    /** That nothing is heard of the registry so far. */
+    /** Returns the message that the registry has not responded yet. */
     String silence() {
         return "registry " + registry() + " does not answer";
     }

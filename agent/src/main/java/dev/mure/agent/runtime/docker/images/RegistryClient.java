@@ -30,8 +30,8 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Reads one image's configuration from one endpoint of its registry, by the OCI distribution API. The engine offers no way to do that short of
- * pulling every layer.
+ * Reads one image's config from one registry endpoint, using the OCI distribution API. The engine cannot do that
+ * without pulling every layer.
  */
 final class RegistryClient {
 
@@ -50,7 +50,9 @@ final class RegistryClient {
     private final int timeoutMillis;
     private String authorization = "";
 
-    /** @param image with a digest */
+    /**
+     * @param image must have a digest
+     */
     RegistryClient(URI base, ImageName image, Optional<StoredLogin> login, SSLSocketFactory sockets, Duration timeout) {
         this.base = base;
         this.image = image;
@@ -59,7 +61,10 @@ final class RegistryClient {
         this.timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
     }
 
-    /** Of an index: all its platforms, and the volumes of the image for this machine, or else of the first one. */
+    /**
+     * Returns the image's details. For an index these are all its platforms, and the volumes of the image for this
+     * host's platform, or else of the first image.
+     */
     ImageDetails details() throws IOException {
         JsonObject manifest = content("manifests", image.digest().orElseThrow());
         List<JsonObject> entries = ImageJson.objects(manifest, "manifests")
@@ -100,7 +105,7 @@ final class RegistryClient {
             response = send(url, authorization, "");
         }
         for (int i = 0; i < MAX_REDIRECTS && !response.location.isEmpty(); i++) {
-            // Blobs are often in somebody else's storage, which must not see the login.
+            // Blobs are often redirected to third-party storage, which must not receive the credentials.
             url = url.resolve(response.location);
             boolean sameOrigin = Objects.equals(url.getAuthority(), base.getAuthority())
                     && base.getScheme().equals(url.getScheme());

@@ -8,18 +8,24 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.List;
 
-/** Derives the URLs of a registry from the engine's configuration, so that the agent connects only where the engine would. */
+/**
+ * Derives the URLs of a registry from the engine's configuration, so that the agent connects only where the engine
+ * would.
+ */
 final class RegistryEndpoints {
 
-    /** @param getsLogin false for a mirror, which belongs to somebody else than the registry */
+    /**
+     * @param sendLogin false for a mirror, which is not operated by the registry and must not receive its credentials
+     */
     record Endpoint(URI url, boolean getsLogin) {}
 
     private RegistryEndpoints() {}
 
     /**
-     * The endpoints in the order in which to try them; none if the engine reaches the registry through a proxy.
+     * Returns the endpoints in the order in which to try them; empty if the engine reaches the registry through a
+     * proxy.
      *
-     * @param info the engine's answer to {@code GET /info}
+     * @param info the engine's response to {@code GET /info}
      */
     static List<Endpoint> of(String registry, JsonObject info) throws UnknownHostException {
         JsonObject config = ImageJson.object(info, "RegistryConfig");

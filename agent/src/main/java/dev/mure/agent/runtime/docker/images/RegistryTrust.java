@@ -19,10 +19,10 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Trusts the certificate authorities that the engine trusts for a registry, beside the JVM's.
+ * Trusts the CAs that the engine trusts for a registry, in addition to the JVM's.
  *
  * @param directory the engine's {@code certs.d}, with a directory of {@code *.crt} files per registry
- * @param bundles the places where operating systems keep their authorities
+ * @param bundles the CA bundle files of common operating systems
  */
 record RegistryTrust(Path directory, List<Path> bundles) {
 

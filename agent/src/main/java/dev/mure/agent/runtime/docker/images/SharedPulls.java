@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has each image pulled once for all tasks of the node that wait for it. While its registry is busy or out of reach they share the pauses as well,
- * which grow: who asks a busy registry for each task keeps it busy.
+ * Deduplicates pulls: each image is pulled once for all tasks on the node that wait for it. While the registry is busy
+ * or unreachable the tasks also share one exponential backoff, because retries per task would keep a busy registry
+ * busy.
  */
 public final class SharedPulls {
 
@@ -24,12 +25,11 @@ public final class SharedPulls {
     private static final String AGAIN = "; it is asked again within a minute";
 
     /**
-     * Times of the waiting for a registry.
+     * The backoff for an unavailable registry.
      *
-     * @param firstPause
-     *            doubles up to {@code longestPause}
-     * @param limit
-     *            after which a task that saw more than one pull fail gives way: another node may have the image, or a way to the registry
+     * @param initialDelay doubles up to {@code maxDelay}
+     * @param timeout the time after which a task that has seen more than one pull fail gives up, because another node
+     *     may have the image or be able to reach the registry
      */
     public record Patience(Duration firstPause, Duration longestPause, Duration limit) {
 
@@ -37,45 +37,44 @@ public final class SharedPulls {
                 new Patience(Duration.ofSeconds(2), Duration.ofMinutes(1), Duration.ofSeconds(30));
     }
 
-    /** Asks the engine for an image once. */
+    /** Makes one attempt to pull an image. */
     @FunctionalInterface
     public interface Puller {
         public void pull(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException;
     }
 
-    /** Another login may be given more. */
+    /** Includes the login, because a different login may have more permissions. */
     private record Wanted(String image, Optional<StoredLogin> login) {}
 
     private final Puller puller;
     private final Patience timeout;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private final Map<Wanted, Pull> pulls = new HashMap<>(); // Guarded by lock, with all that is in it.
+    private final Map<Wanted, Pull> pulls = new HashMap<>(); // Guarded by lock, including the values.
 
     public SharedPulls(Puller puller, Patience timeout) {
         this.puller = puller;
         this.timeout = timeout;
     }
 
-    /** What is known of the pull of one image. */
+    /** The shared state of one image's pull. */
     private static final class Pull {
         int waiting;
         boolean underWay;
         int ended;
         Optional<ContainerRuntimeException> failure = Optional.empty();
-        /** In a row, of the registry. */
+        /** Consecutive failures of kind REGISTRY. */
         int failures;
         long pausedUntilNanos = System.nanoTime();
         String trouble = "";
     }
 
     /**
-     * Waits until the engine has pulled the image.
+     * Blocks until the engine has pulled the image.
      *
-     * @param registryTrouble
-     *            told why that takes its time, and an empty line when it does not; the same may be told again
-     * @throws ContainerRuntimeException
-     *             as {@link ImagePuller#pull} does; REGISTRY only after a while
+     * @param onWait receives the reason while the registry delays the pull, otherwise an empty string; may receive the
+     *     same value repeatedly
+     * @throws ContainerRuntimeException like {@link ImagePuller#pull}; REGISTRY only after the retry timeout
      */
     public void pull(RegistryAccess access, Consumer<String> registryTrouble)
             throws ContainerRuntimeException, InterruptedException {
@@ -112,7 +111,10 @@ public final class SharedPulls {
         }
     }
 
-    /** The pause goes on for tasks that come later. */
+    /**
+     * Retains a failed pull for a while after its last waiter has left, so that the backoff also applies to later
+     * tasks.
+     */
     private Pull join(Wanted wanted) {
         long now = System.nanoTime();
         pulls.values().removeIf(known -> known.waiting == 0
@@ -122,7 +124,7 @@ public final class SharedPulls {
         return pull;
     }
 
-    /** On the thread of a task that waits. If that is interrupted another one takes over. */
+    /** Runs on the thread of one waiting task. If that thread is interrupted, another waiter takes over. */
     private void tryOnce(Pull pull, RegistryAccess access, Consumer<String> registryTrouble)
             throws InterruptedException {
         pull.underWay = true;
@@ -171,7 +173,7 @@ public final class SharedPulls {
                 timeout.longestPause().toNanos());
     }
 
-    /** For each task one of its own. */
+    /** Gives each task its own exception instance. */
     private static ContainerRuntimeException again(ContainerRuntimeException failure) {
         return new ContainerRuntimeException(failure.kind(), failure.reason(), failure);
     }

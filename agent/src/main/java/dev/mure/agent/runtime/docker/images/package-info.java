@@ -1,4 +1,4 @@
-/** Images: pulled once for all who wait, known by their digests, and cleaned away. */
+/** Image handling: deduplicated pulls, digest resolution and cleanup. */
 @NullMarked
 package dev.mure.agent.runtime.docker.images;
 

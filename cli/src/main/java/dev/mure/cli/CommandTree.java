@@ -40,8 +40,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
- * All commands. Only the branch that a command line names is built, because a model of all of them takes longer than most
- * commands do; help and completion build more.
+ * The tree of all commands. Only the branch that the arguments name is built, because building the whole model takes
+ * longer than most commands run. Help and completion build more.
  */
 final class CommandTree {
     static final String NAME = "mure";
@@ -57,12 +57,12 @@ final class CommandTree {
                     "completion",
                     "version",
                     "help");
-    /** The flags of the root that have one. */
+    /** The root flags that take a value. */
     private static final List<String> WITH_VALUE = List.of("--host", "-H", "--context", "-c");
     private static final int HELP_WIDTH = 100;
 
     private final CommandLine root;
-    /** The command that the command line names; null if it names none. */
+    /** The command that the arguments name; null if they name none. */
     private @Nullable Command command;
 
     private CommandTree() {
@@ -91,7 +91,7 @@ final class CommandTree {
         root = CommandLineSettings.apply(new CommandLine(spec));
     }
 
-    /** The tree with the branch that the arguments name; with all branches of the last noun if they name no verb. */
+    /** Builds the branch that the arguments name; all verbs of the noun if they name no verb. */
     static CommandTree forArguments(List<String> arguments) {
         CommandTree tree = new CommandTree();
         int noun = nextName(arguments, 0);
@@ -112,7 +112,7 @@ final class CommandTree {
         return tree;
     }
 
-    /** The tree with everything that a user sees. */
+    /** Builds the tree of all user-visible commands. */
     static CommandLine complete() {
         CommandTree tree = new CommandTree();
         for (String noun : NOUNS) {
@@ -178,7 +178,10 @@ final class CommandTree {
         return new Mure(environment).run(arguments);
     }
 
-    /** @param installation where its flags are read; without one it is only listed */
+    /**
+     * @param installation the installation from which the command's flags are loaded; if empty, the command is only
+     *     listed
+     */
     private void addOther(String name, Optional<Installation> installation) {
         DaemonCommand program = Objects.requireNonNull(DaemonCommand.named(name), name);
         if (installation.isPresent()) {
@@ -230,7 +233,7 @@ final class CommandTree {
         parent.addSubcommand(name, line);
     }
 
-    /** Position of the next word that is not a flag of the root or its value. */
+    /** Returns the index of the next argument that is neither a root flag nor the value of one. */
     private static int nextName(List<String> arguments, int from) {
         int at = from;
         while (at < arguments.size() && arguments.get(at).startsWith("-")) {
@@ -239,7 +242,7 @@ final class CommandTree {
         return at;
     }
 
-    /** How picocli is set up: it parses and prints help; everything else is ours. */
+    /** Configures picocli, which only parses arguments and prints help; Mure handles everything else. */
     private static final class CommandLineSettings {
         private CommandLineSettings() {}
 
@@ -247,7 +250,8 @@ final class CommandTree {
             line.setExpandAtFiles(false);
             line.setInterpolateVariables(false);
             line.setOverwrittenOptionsAllowed(true);
-            // The word after a flag is its value, whatever it looks like: --args "-d /data", --context node.
+            // The argument after a flag is always its value, even if it resembles a flag or a command: --args "-d
+            // /data", --context node.
             line.setAllowOptionsAsOptionParameters(true);
             line.setAllowSubcommandsAsOptionParameters(true);
             line.setUsageHelpWidth(HELP_WIDTH);
@@ -256,7 +260,7 @@ final class CommandTree {
             return line;
         }
 
-        /** Puts the whole name of each command into the first line of its help. */
+        /** Prefixes the synopsis of each command with its full name. */
         static void finish(CommandLine line, String name) {
             UsageMessageSpec usage = line.getCommandSpec().usageMessage();
             usage.customSynopsis(name + " " + String.join("", usage.customSynopsis()));

@@ -15,13 +15,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * A command for which the launcher starts another main class, with other jars.
+ * A command for which the launcher starts a different main class with its own classpath.
  *
- * @param main has a static method {@code commandLine()}
+ * @param mainClass must have a static method {@code commandLine()}
  */
 record DaemonCommand(String name, String main, String description) {
 
-    /** Null for commands of this program. */
+    /** Returns null for commands that the CLI runs itself. */
     static @Nullable DaemonCommand named(String name) {
         return switch (name) {
             case "manager" -> new DaemonCommand(name, "dev.mure.manager.ManagerMain",
@@ -32,19 +32,21 @@ record DaemonCommand(String name, String main, String description) {
         };
     }
 
-    /** Its place in a list of commands. */
+    /** Returns a stub without flags, for command listings. */
     CommandSpec outline() {
         return FlagSpecs.command("[OPTIONS]", description).build();
     }
 
-    /** With all flags and commands, as the program itself declares them: for completion and the manual. */
+    /**
+     * Loads the full model, with all flags and subcommands as the daemon declares them, for completion and the manual.
+     */
     CommandLine whole(Installation installation) {
         try {
             List<URL> jars = new ArrayList<>();
             for (String jar : Files.readAllLines(installation.lib().resolve(name + ".classpath"))) {
                 jars.add(installation.lib().resolve(jar).toUri().toURL());
             }
-            // It stays open, for the model loads classes when it is read. Picocli is the parent's.
+            // The loader stays open, because the model loads classes lazily. Picocli comes from the parent loader.
             ClassLoader loader = new URLClassLoader(jars.toArray(URL[]::new), DaemonCommand.class.getClassLoader());
             CommandLine line = (CommandLine) loader.loadClass(main).getMethod("commandLine").invoke(null);
             line.getCommandSpec().name(name);
@@ -56,7 +58,7 @@ record DaemonCommand(String name, String main, String description) {
         }
     }
 
-    /** A synopsis as the other commands have it. */
+    /** Sets a short synopsis in the style of the other commands. */
     private static void abbreviate(CommandLine line) {
         StringBuilder synopsis = new StringBuilder("[OPTIONS]");
         line.getCommandSpec().positionalParameters()

@@ -12,13 +12,16 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Help in which a flag that may be given as {@code --flag=false} is shown as {@code --flag}, and many flags stand in groups. */
+/**
+ * Renders help with the flags in groups, and shows a boolean flag as {@code --flag} even though it also accepts
+ * {@code --flag=false}.
+ */
 final class HelpText extends Help {
     HelpText(CommandSpec spec, ColorScheme colorScheme) {
         super(spec, colorScheme);
     }
 
-    /** Those without a group first. */
+    /** Lists ungrouped flags first. */
     @Override
     public String optionList() {
         Map<String, List<OptionSpec>> groups = new LinkedHashMap<>();

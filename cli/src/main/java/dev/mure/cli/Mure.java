@@ -27,7 +27,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The command line. */
+/** The entry point of the CLI. */
 public final class Mure {
     private final CliEnvironment environment;
 
@@ -35,7 +35,7 @@ public final class Mure {
         this.environment = environment;
     }
 
-    /** Runs one command and ends the process with its exit code. */
+    /** Runs one command and exits with its exit code. */
     public static void main(String[] arguments) {
         CliEnvironment environment =
                 new CliEnvironment(System.in, StandardStream.out(), StandardStream.err(), System.getenv(),
@@ -44,7 +44,7 @@ public final class Mure {
                         Screen.OF_THIS_PROCESS, InterruptHooks.OF_THIS_PROCESS);
         ExitCode exitCode = new Mure(environment).run(arguments);
         if (exitCode == ExitCode.OK) {
-            // Not System.exit: a training run for the AOT cache has to end by itself.
+            // No System.exit: a training run for the AOT cache must exit normally.
             return;
         }
         System.exit(exitCode.number());
@@ -59,7 +59,7 @@ public final class Mure {
             environment.err().flush();
             return exitCode;
         } catch (BrokenPipeException e) {
-            // What it came for it has.
+            // The reader closed the pipe because it has all the output that it needs.
             return exitCode;
         } catch (CommandException e) {
             say(e, "");
@@ -70,7 +70,7 @@ public final class Mure {
     private ExitCode run(List<String> arguments) {
         if (arguments.size() > 2 && arguments.subList(0, 2).equals(List.of("lab", "--json"))
                 && !arguments.get(2).startsWith("-")) {
-            // Every verb has that flag, and programs like to say it once for all of them.
+            // Every lab verb has this flag, and scripts prefer to put it in a common prefix before the verb.
             List<String> swapped = new ArrayList<>(arguments);
             Collections.swap(swapped, 1, 2);
             return run(List.copyOf(swapped));
@@ -117,12 +117,12 @@ public final class Mure {
                 root.matchedOptionValue("--context", null), environment));
     }
 
-    /** One line, in which wrong usage says where to look. */
+    /** Prints the error as one line. A usage error also refers to the command's help. */
     private ExitCode report(CommandException failure, CommandSpec place) {
         try {
             environment.out().flush();
         } catch (BrokenPipeException e) {
-            // Who reads the errors may be somebody else.
+            // Stderr may still have a reader.
         }
         say(failure, failure.exitCode() == ExitCode.WRONG_USAGE
                 ? "; see '" + place.qualifiedName(" ") + " --help'"
@@ -135,11 +135,11 @@ public final class Mure {
             environment.err().append("mure: ").append(failure.getMessage().replace('\n', ' ').strip()).append(advice)
                     .append('\n').flush();
         } catch (BrokenPipeException e) {
-            // The exit code tells as well.
+            // The exit code still signals the failure.
         }
     }
 
-    /** What the parser found, in our words. */
+    /** Converts a picocli parse error to Mure's own message. */
     private static String words(ParameterException e) {
         if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
             return unmatched(unmatched);

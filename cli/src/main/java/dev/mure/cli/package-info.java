@@ -1,4 +1,7 @@
-/** The command line {@code mure}: finds the command that is meant, runs it, and turns what it throws into one line and a code. */
+/**
+ * The {@code mure} CLI: resolves the command, runs it, and turns its exceptions into a one-line message and an exit
+ * code.
+ */
 @NullMarked
 package dev.mure.cli;
 

@@ -3,12 +3,15 @@ package dev.mure.cli.command;
 import dev.mure.cli.process.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** One thing that a user can ask for. Made only when it is asked for, or when help lists it. */
+/** One CLI command. Instantiated only when it is invoked or listed in help. */
 public interface Command {
 
-    /** Its flags and help. Built by hand and not from annotations, whose reading costs more than the rest of the start. */
+    /**
+     * Returns the flags and the help. Built by hand, because reading annotations would cost more than the rest of the
+     * startup.
+     */
     CommandSpec spec();
 
-    /** Does it. Failures are {@link dev.mure.cli.process.CommandException}s. */
+    /** Runs the command. Failures are thrown as {@link dev.mure.cli.process.CommandException}. */
     ExitCode run(Invocation invocation);
 }

@@ -3,7 +3,7 @@ package dev.mure.cli.command;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
 
-/** The whole command line, for commands that run others. */
+/** Access to the whole CLI, for commands that run other commands. */
 @FunctionalInterface
 public interface CommandDispatcher {
     /** Runs one command inside this process. */

@@ -4,15 +4,15 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 
-/** A noun with its verbs. */
+/** A group of subcommands: a noun with its verbs. */
 public interface CommandGroup {
 
-    /** One line for help. */
+    /** Returns the one-line description for help. */
     String description();
 
-    /** The verbs in the order in which help lists them, without aliases. */
+    /** Returns the verbs in the order in which help lists them, without aliases. */
     List<String> verbs();
 
-    /** The verb with this name or alias; null when there is none. */
+    /** Returns the verb with this name or alias; null if there is none. */
     @Nullable Command verb(String name);
 }

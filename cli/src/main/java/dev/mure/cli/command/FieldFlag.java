@@ -10,33 +10,33 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A flag that sets one field of a message: a row in a table of flags.
+ * A flag that sets one field of a message; one row in a table of flags.
  *
- * @param shortName such as {@code -w}; empty if it has none
- * @param label of its value in the help; empty if it takes none
- * @param path of the field, for example {@code task.container.stop_signal}
- * @param reading how its value is read
+ * @param shortName such as {@code -w}; empty if there is none
+ * @param label the placeholder for the value in help; empty if the flag takes no value
+ * @param path the path of the field, for example {@code task.container.stop_signal}
+ * @param parser parses the flag's value
  */
 public record FieldFlag(String shortName, String name, String label, String description, String path,
         Reading reading) {
 
-    /** Reads the value of a flag that was given. */
+    /** Parses the value of a flag that is present. */
     @FunctionalInterface
     public interface Reading {
         Object read(Flags flags, String name, FieldDescriptor field);
     }
 
-    /** A flag whose values follow from the type of its field. */
+    /** Creates a flag whose value is parsed according to the type of its field. */
     public static FieldFlag of(String shortName, String name, String label, String description, String path) {
         return new FieldFlag(shortName, name, label, description, path, FieldFlag::byType);
     }
 
-    /** The same without a short name. */
+    /** Creates such a flag without a short name. */
     public static FieldFlag of(String name, String label, String description, String path) {
         return of("", name, label, description, path);
     }
 
-    /** Adds it to a command. */
+    /** Adds the flag to a command. */
     public void declare(FlagSpecs specs) {
         if (label.isEmpty()) {
             specs.flag(shortName, name, description);
@@ -45,7 +45,7 @@ public record FieldFlag(String shortName, String name, String label, String desc
         }
     }
 
-    /** Sets the field if the flag was given. */
+    /** Sets the field if the flag is present. */
     public void apply(Flags flags, Message.Builder message) {
         if (flags.has(name)) {
             FieldPath field = FieldPath.of(path, message);
@@ -70,9 +70,9 @@ public record FieldFlag(String shortName, String name, String label, String desc
     }
 
     /**
-     * Reads one of the words for an enum's values.
+     * Parses an enum value from its lower-case, hyphenated name.
      *
-     * @param values all; the first stands for none
+     * @param values all values of the enum; the first stands for unset and is not accepted
      */
     public static EnumValueDescriptor choice(Flags flags, String name, List<EnumValueDescriptor> values) {
         String given = String.valueOf(flags.value(name));

@@ -8,13 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The way to a field that lies in messages within a message.
+ * The path to a field in nested protobuf messages.
  *
- * @param steps one field in each message on the way
+ * @param steps one field per nesting level
  */
 public record FieldPath(List<FieldDescriptor> steps) {
 
-    /** Reads a path such as {@code task.container.image}. */
+    /** Parses a path such as {@code task.container.image}. */
     public static FieldPath of(String path, MessageOrBuilder message) {
         List<FieldDescriptor> steps = new ArrayList<>();
         Descriptor type = message.getDescriptorForType();
@@ -30,12 +30,12 @@ public record FieldPath(List<FieldDescriptor> steps) {
         return new FieldPath(List.copyOf(steps));
     }
 
-    /** The field itself. */
+    /** Returns the field at the end of the path. */
     public FieldDescriptor last() {
         return steps.getLast();
     }
 
-    /** The field's value, or what it has when it is not set. */
+    /** Returns the field's value, or its default if it is not set. */
     public Object get(MessageOrBuilder message) {
         MessageOrBuilder holder = message;
         for (FieldDescriptor step : steps.subList(0, steps.size() - 1)) {
@@ -44,7 +44,7 @@ public record FieldPath(List<FieldDescriptor> steps) {
         return holder.getField(last());
     }
 
-    /** Sets the field, and what it lies in. */
+    /** Sets the field, creating the enclosing messages if necessary. */
     public void set(Message.Builder message, Object value) {
         Message.Builder holder = message;
         for (FieldDescriptor step : steps.subList(0, steps.size() - 1)) {

@@ -9,8 +9,8 @@ public final class FilterFlag {
     private final List<String> filters;
 
     /**
-     * @param flags of the run
-     * @param keys those that the command knows; another is refused
+     * @param flags the flags of the invocation
+     * @param keys the keys that the command supports; any other key is rejected
      */
     public FilterFlag(Flags flags, String... keys) {
         this.filters = flags.values("--filter");
@@ -26,7 +26,7 @@ public final class FilterFlag {
         }
     }
 
-    /** The values given for a key. */
+    /** Returns the values given for a key. */
     public List<String> of(String key) {
         List<String> values = new ArrayList<>();
         for (String filter : filters) {

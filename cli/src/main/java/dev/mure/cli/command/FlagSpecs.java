@@ -7,7 +7,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** Declares a command's flags in few words. Values stay text here; {@link Flags} reads them, with errors in our own words. */
+/**
+ * A concise builder for a command's flags. Values are declared as strings; {@link Flags} parses them, with Mure's own
+ * error messages.
+ */
 public final class FlagSpecs {
     private final CommandSpec spec = CommandSpec.create();
     private String group = "";
@@ -15,10 +18,10 @@ public final class FlagSpecs {
     private FlagSpecs() {}
 
     /**
-     * Begins a command.
+     * Starts the declaration of a command.
      *
-     * @param synopsis what stands after the command's name in the first line of its help
-     * @param description what it does, one paragraph per element; the first is shown in lists
+     * @param synopsis the text after the command's name in the first line of its help
+     * @param description one paragraph per element; the first is shown in command listings
      */
     public static FlagSpecs command(String synopsis, String... description) {
         FlagSpecs specs = new FlagSpecs();
@@ -32,16 +35,16 @@ public final class FlagSpecs {
     }
 
     /**
-     * Where the flags stand in the help that are declared from now on.
+     * Sets the help group of the flags that are declared from now on.
      *
-     * @param heading for example {@code Container}; empty: with the first ones
+     * @param heading for example {@code Container}; empty for the ungrouped flags, which are listed first
      */
     public FlagSpecs group(String heading) {
         group = heading;
         return this;
     }
 
-    /** A flag without a value; {@code --flag=false} is accepted, as Docker does. */
+    /** Adds a boolean flag. As in Docker, {@code --flag=false} is accepted. */
     public FlagSpecs flag(String name, String description) {
         return flag("", name, description);
     }
@@ -53,7 +56,7 @@ public final class FlagSpecs {
         return this;
     }
 
-    /** A flag with a value; the last one given counts. */
+    /** Adds a flag with a value. If it is repeated, the last value wins. */
     public FlagSpecs value(String name, String label, String description) {
         return value("", name, label, description);
     }
@@ -64,7 +67,7 @@ public final class FlagSpecs {
         return this;
     }
 
-    /** A flag that may be given several times. */
+    /** Adds a repeatable flag. */
     public FlagSpecs list(String name, String label, String description) {
         return list("", name, label, description);
     }
@@ -75,7 +78,10 @@ public final class FlagSpecs {
         return this;
     }
 
-    /** A flag that help and completion don't name, since it is only taken in order to say something about it. */
+    /**
+     * Adds a flag that is hidden from help and completion, because it is accepted only in order to print a message
+     * about it.
+     */
     public FlagSpecs unlisted(String name, boolean takesValue) {
         OptionSpec.Builder option = OptionSpec.builder(name).hidden(true);
         spec.addOption(takesValue
@@ -84,25 +90,24 @@ public final class FlagSpecs {
         return this;
     }
 
-    /** Other names of the command. */
+    /** Sets the aliases of the command. */
     public FlagSpecs aliases(String... names) {
         spec.aliases(names);
         return this;
     }
 
-    /** Lines after the flags. */
+    /** Sets the help lines that follow the flags. */
     public FlagSpecs footer(String... lines) {
         spec.usageMessage().footer(lines);
         return this;
     }
 
-    /** What follows the first argument belongs to that argument, even if it looks like a flag. */
+    /** Treats everything after the first positional argument as positional, even if it resembles a flag. */
     public FlagSpecs stopAtFirstArgument() {
         spec.parser().stopAtPositional(true);
         return this;
     }
 
-    /** Ends the declaration. */
     public CommandSpec build() {
         spec.addPositional(
                 PositionalParamSpec.builder().type(List.class).auxiliaryTypes(String.class).arity("0..*").hidden(true)
@@ -113,7 +118,7 @@ public final class FlagSpecs {
     private OptionSpec.Builder named(String shortName, String name) {
         OptionSpec.Builder option =
                 shortName.isEmpty() ? OptionSpec.builder(name) : OptionSpec.builder(shortName, name);
-        // Nothing else is looked up by it.
+        // The description key is otherwise unused, so it carries the group.
         return option.descriptionKey(group);
     }
 }

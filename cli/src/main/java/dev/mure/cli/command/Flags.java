@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** The flags and arguments of one run. A value of the wrong form is told with its flag, the value and what is accepted. */
+/**
+ * The parsed flags and arguments of one invocation. The error for a malformed value names the flag, the value and the
+ * expected format.
+ */
 public final class Flags {
     private final ParseResult parsed;
 
@@ -26,12 +29,12 @@ public final class Flags {
         this.parsed = parsed;
     }
 
-    /** Whether the flag was given. */
+    /** Returns true if the flag is present. */
     public boolean has(String name) {
         return parsed.hasMatchedOption(name);
     }
 
-    /** Whether any flag but these was given. */
+    /** Returns true if any flag other than these is present. */
     public boolean hasOtherThan(String... names) {
         List<String> ignored = List.of(names);
         for (OptionSpec option : parsed.matchedOptions()) {
@@ -42,24 +45,24 @@ public final class Flags {
         return false;
     }
 
-    /** A flag without a value. */
+    /** Returns the value of a boolean flag; false if it is absent. */
     public boolean isSet(String name) {
         Boolean value = parsed.matchedOptionValue(name, Boolean.FALSE);
         return value != null && value;
     }
 
-    /** The last value given; null when the flag was not. */
+    /** Returns the flag's last value; null if the flag is absent. */
     public @Nullable String value(String name) {
         return parsed.matchedOptionValue(name, null);
     }
 
-    /** All values given, in their order. */
+    /** Returns all values of the flag, in order. */
     public List<String> values(String name) {
         List<String> values = parsed.matchedOptionValue(name, List.of());
         return values == null ? List.of() : values;
     }
 
-    /** Reads a flag that was given as a duration. */
+    /** Parses a flag, which must be present, as a duration. */
     public Duration duration(String name) {
         String text = given(name);
         try {
@@ -69,7 +72,7 @@ public final class Flags {
         }
     }
 
-    /** Reads a flag that was given as a point in time. */
+    /** Parses a flag, which must be present, as a point in time. */
     public Timestamp time(String name, Instant now) {
         String text = given(name);
         try {
@@ -80,12 +83,12 @@ public final class Flags {
         }
     }
 
-    /** Reads a flag that was given as a whole number from 0 to a limit. */
+    /** Parses a flag, which must be present, as an integer from 0 to {@code max}. */
     public int count(String name, int limit) {
         return count(name, given(name), limit);
     }
 
-    /** Reads a whole number from 0 to a limit. */
+    /** Parses an integer from 0 to {@code max}. */
     public static int count(String what, String text, int limit) {
         String expected =
                 limit == Integer.MAX_VALUE ? "a whole number, 0 or more" : "a whole number from 0 to " + limit;
@@ -100,12 +103,12 @@ public final class Flags {
         throw invalid(what, text, expected);
     }
 
-    /** Reads a flag that was given as a number of slots or a percentage of them. */
+    /** Parses a flag, which must be present, as a number or a percentage of slots. */
     public Share share(String name) {
         return share(name, given(name));
     }
 
-    /** Reads a number of slots, 0 or more, or a percentage of them. */
+    /** Parses a non-negative number or a percentage of slots. */
     public static Share share(String what, String text) {
         try {
             return ShareText.parse(text);
@@ -114,7 +117,7 @@ public final class Flags {
         }
     }
 
-    /** Reads a flag that was given as a number of bytes. */
+    /** Parses a flag, which must be present, as a number of bytes. */
     public long bytes(String name) {
         String text = given(name);
         try {
@@ -124,7 +127,7 @@ public final class Flags {
         }
     }
 
-    /** Reads a flag that was given as a number of CPUs; the result is in billionths. */
+    /** Parses a flag, which must be present, as a number of CPUs, and returns it in billionths of a CPU. */
     public long nanoCpus(String name) {
         String text = given(name);
         try {
@@ -134,12 +137,12 @@ public final class Flags {
         }
     }
 
-    /** Reads a flag that was given as a whole number from 1 on, without an upper bound of its own. */
+    /** Parses a flag, which must be present, as a positive integer with no upper bound of its own. */
     public long number(String name) {
         return number(name, given(name));
     }
 
-    /** Reads a whole number from 1 on. */
+    /** Parses a positive integer. */
     public static long number(String what, String text) {
         String expected = "a whole number, 1 or more";
         try {
@@ -153,7 +156,7 @@ public final class Flags {
         throw invalid(what, text, expected);
     }
 
-    /** Reads a flag that was given as a share of one. */
+    /** Parses a flag, which must be present, as a ratio from 0 to 1. */
     public float ratio(String name) {
         String text = given(name);
         try {
@@ -167,12 +170,12 @@ public final class Flags {
         throw invalid(name, text, "a number from 0 to 1");
     }
 
-    /** A flag's value that is none of those which are accepted. */
+    /** Creates the usage error for an invalid flag value. */
     public static UsageErrors invalid(String name, String value, String expected) {
         return new UsageErrors("invalid value \"" + value + "\" for " + name + ": expected " + expected);
     }
 
-    /** Reads the value of a flag with a parser that knows nothing of flags. */
+    /** Parses a flag's value with a generic parser, and converts its failure to a usage error that names the flag. */
     public static <T> T parse(String name, String value, Function<String, T> parser) {
         try {
             return parser.apply(value);
@@ -181,16 +184,16 @@ public final class Flags {
         }
     }
 
-    /** What was given beside flags. */
+    /** Returns the positional arguments. */
     public List<String> arguments() {
         List<String> arguments = parsed.matchedPositionalValue(0, List.of());
         return arguments == null ? List.of() : arguments;
     }
 
     /**
-     * The one argument of a command.
+     * Returns the argument of a command that takes exactly one.
      *
-     * @param label as the help names it
+     * @param label the argument's name in help
      */
     public String onlyArgument(String label) {
         List<String> arguments = someArguments(label);
@@ -200,7 +203,7 @@ public final class Flags {
         return arguments.getFirst();
     }
 
-    /** The arguments of a command that needs at least one. */
+    /** Returns the arguments of a command that needs at least one. */
     public List<String> someArguments(String label) {
         List<String> arguments = arguments();
         if (arguments.isEmpty()) {
@@ -209,7 +212,7 @@ public final class Flags {
         return arguments;
     }
 
-    /** For a command without arguments. */
+    /** Throws a usage error if there are positional arguments. */
     public void noArguments() {
         List<String> arguments = arguments();
         if (!arguments.isEmpty()) {

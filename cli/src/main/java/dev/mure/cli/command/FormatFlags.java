@@ -4,7 +4,7 @@ import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.UsageErrors;
 
-/** The flags that all lists have, and what they do. */
+/** Declares and applies the flags that all list commands share. */
 public final class FormatFlags {
     private FormatFlags() {}
 
@@ -18,7 +18,7 @@ public final class FormatFlags {
     /**
      * Adds {@code --format} and {@code --quiet}.
      *
-     * @param quiet what the second one does
+     * @param quietDescription the help text of {@code --quiet}
      */
     public static FlagSpecs declareForTables(FlagSpecs specs, String quiet) {
         return specs
@@ -27,7 +27,7 @@ public final class FormatFlags {
                 .flag("-q", "--quiet", quiet);
     }
 
-    /** Prints a list as {@code --format} says. */
+    /** Prints a listing in the format selected by {@code --format}. */
     public static ExitCode print(Listing listing, Invocation invocation) {
         try {
             invocation.out().append(listing.print(invocation.flags().value("--format")));
@@ -37,7 +37,7 @@ public final class FormatFlags {
         }
     }
 
-    /** A template that can't be read or filled in. */
+    /** Creates the usage error for a template that cannot be parsed or rendered. */
     public static UsageErrors wrongTemplate(IllegalArgumentException cause) {
         return new UsageErrors("invalid template in --format: " + cause.getMessage());
     }

@@ -5,21 +5,21 @@ import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.node.template.Template;
 import java.util.List;
 
-/** The flags that all {@code inspect} commands have, and what they do. */
+/** Declares and applies the flags that all {@code inspect} commands share. */
 public final class InspectFlags {
     private InspectFlags() {}
 
     /**
      * Adds {@code --format} and {@code --pretty}.
      *
-     * @param example a template that makes sense here
+     * @param example an example template for the command's help
      */
     public static FlagSpecs declare(FlagSpecs specs, String example) {
         return specs.value("-f", "--format", "FORMAT", "'json' or a template such as '" + example + "'.")
                 .flag("--pretty", "Print for people.");
     }
 
-    /** Whether people are to read it. */
+    /** Returns true if human-readable output is requested. */
     public static boolean isPretty(Flags flags) {
         if (flags.value("--format") != null && flags.isSet("--pretty")) {
             throw new UsageErrors("--format and --pretty can't be used together");
@@ -27,7 +27,9 @@ public final class InspectFlags {
         return flags.isSet("--pretty");
     }
 
-    /** Prints trees of maps and lists as {@code --format} says; without it as an indented JSON array. */
+    /**
+     * Prints trees of maps and lists in the format selected by {@code --format}; by default as an indented JSON array.
+     */
     public static void print(Invocation invocation, List<Object> documents) {
         String format = invocation.flags().value("--format");
         if (format == null || format.isEmpty()) {

@@ -12,7 +12,7 @@ import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a command: its flags, its surroundings and the way to the managers. */
+/** One run of a command: its flags, its environment and its client for the managers. */
 public final class Invocation {
     private final Flags flags;
     private final List<String> hosts;
@@ -21,8 +21,8 @@ public final class Invocation {
     private @Nullable ControlClient client;
 
     /**
-     * @param hosts values of {@code --host}
-     * @param context value of {@code --context}; null when it was not given
+     * @param hosts the values of {@code --host}
+     * @param context the value of {@code --context}; null if the flag is absent
      */
     public Invocation(Flags flags, List<String> hosts, @Nullable String context, CliEnvironment environment) {
         this.flags = flags;
@@ -51,19 +51,19 @@ public final class Invocation {
         return environment.err();
     }
 
-    /** Prints what managers want the user to know. */
+    /** Prints the managers' warnings to stderr. */
     public void warn(List<String> lines) {
         for (String line : lines) {
             err().append("mure: ").append(line).append('\n');
         }
     }
 
-    /** Name of the context that this run uses. */
+    /** Returns the name of the context that this invocation uses. */
     public String context() {
         return Endpoints.context(context, environment);
     }
 
-    /** The flags with which another command would talk to the same managers. */
+    /** Returns the flags that make another command connect to the same managers. */
     public List<String> managerFlags() {
         if (context != null) {
             return List.of("--context", context);
@@ -71,7 +71,7 @@ public final class Invocation {
         return hosts.isEmpty() ? List.of() : List.of("--host", String.join(",", hosts));
     }
 
-    /** The managers that this run talks to. */
+    /** Returns the client for this invocation's managers, created on first use. */
     public ControlClient client() {
         if (client == null) {
             client = new ControlClient(Endpoints.of(hosts, context, environment), environment.time());
@@ -79,26 +79,29 @@ public final class Invocation {
         return client;
     }
 
-    /** One that shows those credentials in place of {@code MURE_CERT}. */
+    /** Returns a client that presents the given credentials instead of {@code MURE_CERT}. */
     public ControlClient clientShowing(ClientCredentials credentials, String origin) {
         return new ControlClient(Endpoints.showing(credentials, origin, hosts, context, environment),
                 environment.time());
     }
 
-    /** Whether nobody named another manager than the one that runs here. */
+    /** Returns true if no flag, variable or context selects a manager other than the local one. */
     public boolean isAboutThisMachine() {
         return hosts.isEmpty() && environment.variable("MURE_HOST") == null && context().equals(ContextStore.DEFAULT);
     }
 
-    /** Whether this run shows the managers a certificate of the cluster's root, as from another machine. */
+    /**
+     * Returns true if this invocation authenticates with a client certificate from the cluster's CA, as a remote client
+     * does.
+     */
     public boolean usesClientCertificate() {
         return Endpoints.of(hosts, context, environment).stream().anyMatch(Endpoint.Tls.class::isInstance);
     }
 
     /**
-     * A new id for a write.
+     * Creates the request id for a write.
      *
-     * @param knownIndex state index of an earlier read of this run; 0 if there was none
+     * @param knownIndex the state index of an earlier read in this invocation; 0 if there was none
      */
     public RequestId newRequest(long knownIndex) {
         return RequestId.newBuilder().setId(environment.ids().next()).setFirstIndex(knownIndex).build();

@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Labels with their changes: sorted by key, each key once, as the schema wants them. */
+/**
+ * Applies label additions and removals. The result is sorted by key and has no duplicate keys, as the schema requires.
+ */
 public final class LabelEdits {
-    /** How flags change them. */
+    /** The rule for label flags. */
     public static final ListFlags.Rule<Label> RULE = new ListFlags.Rule<>() {
         @Override
         public List<Label> change(List<Label> list, List<String> removed, List<String> added, String removeFlag,
@@ -30,7 +32,7 @@ public final class LabelEdits {
 
     private LabelEdits() {}
 
-    /** The keys, in their order. */
+    /** Returns the keys, in order. */
     public static List<String> keys(List<Label> labels) {
         List<String> keys = new ArrayList<>();
         for (Label label : labels) {
@@ -40,11 +42,12 @@ public final class LabelEdits {
     }
 
     /**
-     * Labels after a change. What is removed goes first, so that a key may be removed and added in one command.
+     * Returns the labels after the edits. Removals are applied first, so that one command can remove and add the same
+     * key.
      *
-     * @param removed keys
-     * @param added {@code KEY=VALUE}, or {@code KEY} with an empty value
-     * @param addFlag for the error
+     * @param removed the keys to remove
+     * @param added {@code KEY=VALUE}, or {@code KEY} for an empty value
+     * @param addFlag the flag name for error messages
      */
     public static List<Label> change(List<Label> labels, List<String> removed, List<String> added, String addFlag) {
         Map<String, String> byKey = new TreeMap<>();

@@ -8,33 +8,33 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The flags that change one list of a message: a row in a table of flags. Of {@code --label} a command that makes something has just that,
- * and one that changes it {@code --label-add} and {@code --label-rm}.
+ * The flags that edit one list in a message; one row in a table of flags. For example, a create command has
+ * {@code --label}, and an update command has {@code --label-add} and {@code --label-rm}.
  *
- * @param shortName such as {@code -l}; empty if it has none
- * @param label of an element in the help
- * @param removalLabel of what names an element that is to go
- * @param what an element is, for example {@code a label of the service}
- * @param hint for who adds one; a sentence, or empty
- * @param place where the list is
- * @param rule how texts and elements belong together
+ * @param shortName such as {@code -l}; empty if there is none
+ * @param label the placeholder for an element in help
+ * @param removalLabel the placeholder for the value that identifies an element to remove
+ * @param description describes an element, for example {@code a label of the service}
+ * @param hint an extra help sentence for the flag that adds elements; may be empty
+ * @param accessor reads and writes the list
+ * @param rule converts flag values to list edits
  */
 public record ListFlags<T>(String shortName, String name, String label, String removalLabel, String what,
         String hint, Place<T> place, Rule<T> rule) {
 
     /**
-     * Of a list that is a field.
+     * Creates the flags for a list that is a single repeated field.
      *
-     * @param path of the field, for example {@code task.container.labels}
+     * @param path the path of the field, for example {@code task.container.labels}
      */
     public ListFlags(String shortName, String name, String label, String removalLabel, String what, String hint,
             String path, Rule<T> rule) {
         this(shortName, name, label, removalLabel, what, hint, new Field<>(path), rule);
     }
 
-    /** Where a message has a list. */
+    /** Reads and writes a list in a message. */
     public interface Place<T> {
-        /** The fields that hold it. */
+        /** Returns the paths of the fields that hold the list. */
         List<String> paths();
 
         List<T> read(MessageOrBuilder message);
@@ -49,7 +49,7 @@ public record ListFlags<T>(String shortName, String name, String label, String r
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The rule is that of the field.
+        @SuppressWarnings("unchecked") // The rule's element type matches the field's.
         public List<T> read(MessageOrBuilder message) {
             return (List<T>) FieldPath.of(path, message).get(message);
         }
@@ -60,38 +60,39 @@ public record ListFlags<T>(String shortName, String name, String label, String r
         }
     }
 
-    /** What is particular to a kind of list. */
+    /** The logic that is specific to one kind of list. */
     public interface Rule<T> {
         /**
-         * The list after a change. What is removed goes first, so that an element may be removed and added in one command.
+         * Returns the list after the edits. Removals are applied first, so that one command can remove and add the same
+         * element.
          *
-         * @param removeFlag for errors
-         * @param addFlag for errors
-         * @param environment of the command itself
+         * @param removeFlag the flag name for error messages
+         * @param addFlag the flag name for error messages
+         * @param environment the environment of the CLI process
          */
         List<T> change(List<T> list, List<String> removed, List<String> added, String removeFlag, String addFlag,
                 CliEnvironment environment);
 
-        /** Whether a removal finds something. */
+        /** Returns true if the removal matches an element. */
         boolean finds(List<T> list, String removed, String removeFlag);
 
-        /** Describes the outcome of a removal that could be read in more than one way. */
+        /** Describes the outcome of an ambiguous removal. */
         default Optional<String> ambiguity(List<T> list, String removed, String removeFlag) {
             return Optional.empty();
         }
 
-        /** What there is to remove. */
+        /** Returns the names of the elements that can be removed. */
         List<String> names(List<T> list);
     }
 
-    /** Adds the flag of a command that makes something. */
+    /** Adds the flag of a create command. */
     public void declareForCreate(FlagSpecs specs) {
         specs.list(shortName, name, label, help(DockerText.capital(what)));
     }
 
-    /** Adds the flags of a command that changes something. */
+    /** Adds the flags of an update command. */
     public void declareForUpdate(FlagSpecs specs) {
-        // What has a key is changed by adding it again.
+        // An element with a key is changed by adding it again.
         specs.list(add(), label, help((removalLabel.equals("KEY") ? "Add or change " : "Add ") + what))
                 .list(remove(), removalLabel, "Remove " + what + ". May be repeated.");
     }
@@ -100,17 +101,17 @@ public record ListFlags<T>(String shortName, String name, String label, String r
         return begin + ". " + (hint.isEmpty() ? "" : hint + " ") + "May be repeated.";
     }
 
-    /** Fills the list of something new. */
+    /** Fills the list of a new object. */
     public void applyToNew(Flags flags, Message.Builder message, CliEnvironment environment) {
         change(message, List.of(), flags.values(name), name, environment);
     }
 
-    /** Changes the list as it is asked for. */
+    /** Applies the add and remove flags to the list. */
     public void apply(Flags flags, Message.Builder message, CliEnvironment environment) {
         change(message, flags.values(remove()), flags.values(add()), add(), environment);
     }
 
-    /** Notes removals that match nothing or are ambiguous. */
+    /** Records a warning for each removal that matches nothing or is ambiguous. */
     public void warnOfRemovals(Flags flags, MessageOrBuilder message, RemovalWarnings warnings) {
         for (String removed : flags.values(remove())) {
             List<T> list = place.read(message);
@@ -122,7 +123,6 @@ public record ListFlags<T>(String shortName, String name, String label, String r
         }
     }
 
-    /** The flag that removes elements. */
     public String remove() {
         return name + "-rm";
     }
@@ -136,7 +136,7 @@ public record ListFlags<T>(String shortName, String name, String label, String r
         if (!removed.isEmpty() || !added.isEmpty()) {
             List<T> before = place.read(message);
             List<T> after = rule.change(before, removed, added, remove(), addFlag, environment);
-            // What the list lies in may be absent, and stays so if nothing changes.
+            // Write only on a change, so that an absent enclosing message stays absent.
             if (!after.equals(before)) {
                 place.write(message, after);
             }

@@ -5,7 +5,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.Staleness;
 
-/** The flag {@code --stale} of commands that read: an answer without a leader, marked as what it is. */
+/** The {@code --stale} flag of read commands, which allows a response without a leader and marks it as stale. */
 public final class StaleReads {
     private StaleReads() {}
 
@@ -15,15 +15,15 @@ public final class StaleReads {
                 "Show what the asked manager knows by itself, which may be old. Works without a leader.");
     }
 
-    /** What a request has to ask for. */
+    /** Returns the consistency level to request. */
     public static Consistency consistency(Flags flags) {
         return flags.isSet("--stale") ? Consistency.CONSISTENCY_STALE : Consistency.CONSISTENCY_LINEARIZABLE;
     }
 
     /**
-     * Says on standard error how old an answer may be, if a stale one was asked for.
+     * Prints to stderr how stale the response may be, if {@code --stale} is set.
      *
-     * @param index state index of the answer
+     * @param index the state index of the response
      */
     public static void mark(Invocation invocation, Staleness staleness, long index) {
         if (!invocation.flags().isSet("--stale")) {

@@ -4,19 +4,19 @@ import dev.mure.cli.process.UsageErrors;
 import java.util.List;
 
 /**
- * A flag of Docker's that can't be had. Scripts may give it with Docker's default, which changes nothing.
+ * A Docker flag that Mure does not support. Scripts may still pass it with Docker's default value, which has no effect.
  *
- * @param accepted values that change nothing
- * @param reason why another one can't be had
+ * @param accepted the values that have no effect
+ * @param reason the reason why other values are not supported
  */
 public record UnsupportedFlag(String name, boolean takesValue, List<String> accepted, String reason) {
 
-    /** Adds it to a command, whose help does not name it. */
+    /** Adds the flag to a command, hidden from help. */
     public void declare(FlagSpecs specs) {
         specs.unlisted(name, takesValue);
     }
 
-    /** Refuses it with the reason if it is to change something. */
+    /** Rejects the flag with the reason, unless its value is one of the accepted ones. */
     public void check(Flags flags) {
         if (flags.has(name)) {
             String value = takesValue ? String.valueOf(flags.value(name)) : String.valueOf(flags.isSet(name));

@@ -1,4 +1,6 @@
-/** What all commands share: how they are declared, how their flags are read, how a run is made. One package per noun below. */
+/**
+ * Shared infrastructure of all commands: declaration, flag parsing and invocation. Each noun has its own subpackage.
+ */
 @NullMarked
 package dev.mure.cli.command;
 

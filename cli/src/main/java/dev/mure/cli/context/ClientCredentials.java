@@ -6,19 +6,19 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What a client shows to managers, and by what it knows them. All three are PEM.
+ * The credentials with which a client authenticates to managers and verifies them, all in PEM.
  *
- * @param authority certificate of the cluster's authority
- * @param certificate the client's
+ * @param ca the cluster's CA certificate
+ * @param certificate the client certificate
  * @param key the client's private key
  */
 public record ClientCredentials(String authority, String certificate, String key) {
 
     /**
-     * Takes them out of files, of which the three may be one and the same, as {@code mure swarm client-certificate} writes it: certificate,
-     * then the authority's, then key.
+     * Parses the contents of three files. All three may be the same file, as written by
+     * {@code mure swarm client-certificate}: client certificate, CA certificate, key.
      *
-     * @throws IllegalArgumentException when one is missing or can't be read, with a line that says which
+     * @throws IllegalArgumentException if a part is missing or malformed, with a one-line message that names it
      */
     public static ClientCredentials of(String authorityFile, String certificateFile, String keyFile) {
         List<byte[]> authorities = certificates(authorityFile, "CA");
@@ -39,7 +39,7 @@ public record ClientCredentials(String authority, String certificate, String key
                 Pem.block(Pem.PRIVATE_KEY, keys.getFirst()));
     }
 
-    /** The same of one file that has all three. */
+    /** Reads one file that contains all three parts. */
     public static ClientCredentials read(Path file) throws IOException {
         String text = TextFile.read(file);
         return of(text, text, text);
@@ -53,7 +53,7 @@ public record ClientCredentials(String authority, String certificate, String key
         return found;
     }
 
-    /** Without the key: this is what gets into messages. */
+    /** Omits the key, because this string appears in messages. */
     @Override
     public String toString() {
         return "Credentials";

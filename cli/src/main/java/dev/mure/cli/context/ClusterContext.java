@@ -12,13 +12,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A named way to a cluster.
+ * A named set of connection settings for a cluster.
  *
- * @param hosts addresses of managers, as {@code --host} takes them; at least one
- * @param credentials for {@code tcp://}; null without
+ * @param hosts the addresses of managers, in the syntax of {@code --host}; at least one
+ * @param credentials the credentials for {@code tcp://}; null if there are none
  */
 public record ClusterContext(String name, String description, List<String> hosts, @Nullable ClientCredentials credentials) {
-    /** What a name must be, for messages. */
+    /** Describes a valid name, for error messages. */
     public static final String NAMES =
             "1 to 64 characters, a-z, A-Z, 0-9, '_', '.', '+' and '-', the first a letter or digit";
 
@@ -28,7 +28,7 @@ public record ClusterContext(String name, String description, List<String> hosts
         hosts = List.copyOf(hosts);
     }
 
-    /** Whether a context can have that name. It is a file name too. */
+    /** True if the string is a valid context name. The name is also used as a file name. */
     public static boolean isName(String text) {
         if (text.isEmpty() || text.length() > MAX_NAME || !isAlphanumeric(text.charAt(0))) {
             return false;
@@ -46,12 +46,12 @@ public record ClusterContext(String name, String description, List<String> hosts
                 || (character >= '0' && character <= '9');
     }
 
-    /** The same under another name. */
+    /** Returns a copy with another name. */
     public ClusterContext named(String otherName) {
         return new ClusterContext(otherName, description, hosts, credentials);
     }
 
-    /** As it is kept and exported. Has the private key. */
+    /** Returns the JSON in which the context is stored and exported. Contains the private key. */
     public String json() {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("Name", name);
@@ -66,9 +66,9 @@ public record ClusterContext(String name, String description, List<String> hosts
     }
 
     /**
-     * Reads {@link #json}. Fields that are not known are ignored.
+     * Parses the output of {@link #toJson}, ignoring unknown fields.
      *
-     * @throws IllegalArgumentException when it is not that, with a line that says why
+     * @throws IllegalArgumentException if the JSON is not a valid context, with a one-line reason
      */
     public static ClusterContext parse(String json) {
         Fields fields = new Fields();
@@ -80,7 +80,7 @@ public record ClusterContext(String name, String description, List<String> hosts
         return fields.context();
     }
 
-    /** Read token by token: binding to a class would cost start-up time. */
+    /** Reads the JSON token by token, because data binding would slow down startup. */
     private static final class Fields {
         private final Map<String, String> texts = new LinkedHashMap<>();
         private final List<String> hosts = new ArrayList<>();

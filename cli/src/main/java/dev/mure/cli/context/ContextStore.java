@@ -14,11 +14,11 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The contexts of a user: a file per context in {@code contexts} of the configuration directory, and {@code current-context} with the name
- * of the one that is used when nothing else is said. Only the user may read them.
+ * Stores a user's contexts in the configuration directory: one file per context in {@code contexts}, and the name of
+ * the current one in {@code current-context}. Only the user can read the files.
  */
 public final class ContextStore {
-    /** The one that is always there: {@code MURE_HOST}, else the socket in this machine's data directory. */
+    /** The built-in context: {@code MURE_HOST}, or else the socket in this host's data directory. */
     public static final String DEFAULT = "default";
 
     private static final String SUFFIX = ".json";
@@ -29,7 +29,10 @@ public final class ContextStore {
         this.directory = directory;
     }
 
-    /** Those of the user: in {@code MURE_CONFIG}, else in {@code mure} of the XDG configuration directory. Nothing is read yet. */
+    /**
+     * Returns the user's store: in {@code MURE_CONFIG}, or else in {@code mure} under the XDG configuration directory.
+     * Reads nothing yet.
+     */
     public static ContextStore of(CliEnvironment environment) {
         String chosen = environment.variable("MURE_CONFIG");
         if (chosen != null) {
@@ -43,7 +46,7 @@ public final class ContextStore {
         return new ContextStore(Path.of(home != null ? home : System.getProperty("user.home"), ".config", "mure"));
     }
 
-    /** Name of the context that the user has chosen. */
+    /** Returns the name of the current context. */
     public String current() {
         try {
             String name = TextFile.read(currentFile()).strip();
@@ -55,7 +58,7 @@ public final class ContextStore {
         }
     }
 
-    /** Chooses a context for the commands to come. */
+    /** Makes a context the current one for subsequent commands. */
     public void use(String name) {
         if (name.equals(DEFAULT)) {
             try {
@@ -69,12 +72,12 @@ public final class ContextStore {
         write(currentFile(), known.name() + '\n');
     }
 
-    /** Whether there is one of that name. */
+    /** True if a context with that name exists. */
     public boolean has(String name) {
         return ClusterContext.isName(name) && Files.exists(file(name));
     }
 
-    /** The context of that name. */
+    /** Reads a context; fails if it is missing or corrupt. */
     public ClusterContext get(String name) {
         if (!has(name)) {
             throw new CommandException(ExitCode.FAILURE, "context \"" + name + "\" not found: see 'mure context ls'");
@@ -90,7 +93,7 @@ public final class ContextStore {
         }
     }
 
-    /** The names, ordered; without the default one. */
+    /** Returns the sorted names, without the default context. */
     public List<String> names() {
         List<String> names = new ArrayList<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.resolve("contexts"), "*" + SUFFIX)) {
@@ -102,7 +105,7 @@ public final class ContextStore {
                 }
             }
         } catch (NoSuchFileException e) {
-            // There never was one.
+            // No context has been created yet.
         } catch (IOException e) {
             throw failed("read", directory.resolve("contexts"), e);
         }
@@ -110,7 +113,7 @@ public final class ContextStore {
         return names;
     }
 
-    /** Keeps a new context. */
+    /** Stores a new context. */
     public void create(ClusterContext context) {
         if (context.name().equals(DEFAULT) || !ClusterContext.isName(context.name())) {
             throw new CommandException(ExitCode.FAILURE, context.name().equals(DEFAULT)
@@ -124,7 +127,7 @@ public final class ContextStore {
         write(file(context.name()), context.json());
     }
 
-    /** Forgets a context; if it was the chosen one, the default one is chosen. */
+    /** Deletes a context. If it was the current one, switches to the default context. */
     public void remove(String name) {
         if (!has(name)) {
             throw new CommandException(ExitCode.FAILURE, "context \"" + name + "\" not found: see 'mure context ls'");

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** Keys and certificates as text (RFC 7468). */
+/** Encodes and decodes keys and certificates in PEM (RFC 7468). */
 public final class Pem {
     public static final String CERTIFICATE = "CERTIFICATE";
     public static final String PRIVATE_KEY = "PRIVATE KEY";
@@ -16,16 +16,16 @@ public final class Pem {
 
     private Pem() {}
 
-    /** A block, with its line end. */
+    /** Encodes one block, including its final newline. */
     public static String block(String label, byte[] der) {
         Base64.Encoder encoder = Base64.getMimeEncoder(LINE, new byte[]{'\n'});
         return BEGIN + label + DASHES + '\n' + encoder.encodeToString(der) + "\n-----END " + label + DASHES + '\n';
     }
 
     /**
-     * The contents of all blocks of a kind, in their order. What stands between blocks is ignored.
+     * Decodes all blocks with the given label, in order. Ignores text between blocks.
      *
-     * @throws IllegalArgumentException when a block is cut off or is not Base64
+     * @throws IllegalArgumentException if a block is truncated or is not Base64
      */
     public static List<byte[]> blocks(String label, String text) {
         List<byte[]> found = new ArrayList<>();

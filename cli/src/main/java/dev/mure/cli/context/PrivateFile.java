@@ -14,11 +14,11 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Files that only their owner may read, at no moment anybody else. */
+/** Writes files that only their owner can read, from the moment they are created. */
 public final class PrivateFile {
     private PrivateFile() {}
 
-    /** Writes or replaces a file, whole or not at all. Its directories are made, for the owner only. */
+    /** Creates or replaces a file atomically. Creates missing directories with owner-only access. */
     public static void write(Path file, String text) throws IOException {
         Path absolute = file.toAbsolutePath();
         Path directory = absolute.getParent();
@@ -29,7 +29,7 @@ public final class PrivateFile {
             Files.createDirectories(directory,
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         }
-        // For its owner only, as the JDK makes them.
+        // The JDK creates temporary files with owner-only access.
         Path temporary = Files.createTempFile(directory, absolute.getFileName() + ".", ".tmp");
         try {
             Files.writeString(temporary, text);
@@ -39,7 +39,7 @@ public final class PrivateFile {
         }
     }
 
-    /** Writes a file that is not there yet. */
+    /** Creates a file; fails if it already exists. */
     public static void create(Path file, String text) throws IOException {
         try (SeekableByteChannel channel = Files.newByteChannel(file,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
@@ -51,7 +51,7 @@ public final class PrivateFile {
         }
     }
 
-    /** Why a file could not be read or written, in a user's words. */
+    /** Returns a human-readable reason for an I/O error. */
     public static String reason(IOException e) {
         return switch (e) {
             case NoSuchFileException _ -> "no such file";

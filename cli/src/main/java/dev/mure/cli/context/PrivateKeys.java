@@ -5,15 +5,15 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Private keys out of PEM files, as PKCS #8 whichever way a tool wrote them. */
+/** Reads private keys from PEM as PKCS #8, whichever format the generating tool used. */
 public final class PrivateKeys {
 
-    /** What {@code openssl ecparam -genkey} writes (RFC 5915). */
+    /** The label that {@code openssl ecparam -genkey} writes (RFC 5915). */
     private static final String EC_PRIVATE_KEY = "EC PRIVATE KEY";
 
     /** The curve's object identifier in DER: 1.2.840.10045.3.1.7. */
     private static final String P256 = "06082a8648ce3d030107";
-    /** What PKCS #8 puts before the key in DER: version 0, and that it is one for ECDSA on that curve. */
+    /** The DER that precedes the key in PKCS #8: version 0, and the algorithm identifier for ECDSA on P-256. */
     private static final byte[] ON_P256 = HexFormat.of().parseHex("020100301306072a8648ce3d0201" + P256);
 
     private static final int SEQUENCE = 0x30;
@@ -25,9 +25,9 @@ public final class PrivateKeys {
     private PrivateKeys() {}
 
     /**
-     * All private keys in a text, each as PKCS #8 in DER.
+     * Returns all private keys in the text, each as PKCS #8 DER.
      *
-     * @throws IllegalArgumentException with one line that says what to do, when one can't be used
+     * @throws IllegalArgumentException if a key is unusable, with a one-line message that gives the remedy
      */
     public static List<byte[]> in(String pem) {
         if (pem.contains("-----BEGIN ENCRYPTED PRIVATE KEY-----") || pem.contains("Proc-Type: 4,ENCRYPTED")) {

@@ -1,4 +1,7 @@
-/** Named ways to clusters, in the user's configuration directory: addresses, and the certificate that is shown there. */
+/**
+ * Contexts: named connection settings in the user's configuration directory, each with manager addresses and a client
+ * certificate.
+ */
 @NullMarked
 package dev.mure.cli.context;
 

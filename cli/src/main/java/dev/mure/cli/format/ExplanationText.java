@@ -11,14 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** A trouble for people, and as a document. The words are the managers'. */
+/** Formats an explanation as human-readable text or as a document. The wording comes from the managers. */
 public final class ExplanationText {
-    /** More names in a line say nothing. */
+    /** Maximum number of names in a line; more would not be useful. */
     private static final int MOST_NAMES = 3;
 
     private ExplanationText() {}
 
-    /** What is wrong and what to do, without what is known beside that. */
+    /** Returns the problem and the next step, without details. */
     public static List<String> brief(Explanation explanation) {
         List<String> lines = new ArrayList<>();
         lines.add(subject(explanation) + ": " + explanation.getSummary().replace('\n', ' '));
@@ -26,7 +26,7 @@ public final class ExplanationText {
         return lines;
     }
 
-    /** All of it. */
+    /** Returns the full explanation. */
     public static List<String> whole(Explanation explanation) {
         List<String> lines = new ArrayList<>();
         lines.add(subject(explanation) + ": " + explanation.getSummary().replace('\n', ' '));
@@ -43,7 +43,7 @@ public final class ExplanationText {
         return lines;
     }
 
-    /** With the names that {@code --format} knows. */
+    /** Returns the explanation with the field names that {@code --format} uses. */
     public static TemplateObject document(Explanation explanation) {
         return new TemplateObject()
                 .put("Subject", explanation.getSubject().name().toLowerCase(Locale.ROOT))

@@ -5,14 +5,15 @@ import dev.mure.v1.RolloutFailure;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What is known of a task that did not get good, for people. */
+/** Formats the failure of a task that did not become healthy, as human-readable text. */
 public final class FailureReport {
     private FailureReport() {}
 
     /**
-     * A line that says which slot failed where and why, then the task's last output; no line if nothing is known of a failure.
+     * Returns a line with the slot, node and reason, followed by the task's last output; empty if no failure is
+     * recorded.
      *
-     * @param service its name
+     * @param service the service name
      */
     public static List<String> of(String service, RolloutFailure failure) {
         List<String> lines = new ArrayList<>();
@@ -28,7 +29,7 @@ public final class FailureReport {
         return lines;
     }
 
-    /** Whether it says anything. */
+    /** True if a failure is recorded. */
     public static boolean isKnown(RolloutFailure failure) {
         return !failure.equals(RolloutFailure.getDefaultInstance());
     }

@@ -3,11 +3,17 @@ package dev.mure.cli.format;
 import dev.mure.node.template.GoDuration;
 import java.time.Duration;
 
-/** Durations in words, with Docker's steps: {@code 11 seconds}, {@code About a minute}, {@code 2 weeks}. */
+/**
+ * Formats human-readable durations with Docker's thresholds: {@code 11 seconds}, {@code About a minute},
+ * {@code 2 weeks}.
+ */
 public final class HumanDuration {
     private HumanDuration() {}
 
-    /** Starts with a capital letter where it starts with a word. A negative duration, of clocks that differ, counts as none. */
+    /**
+     * Formats a duration, capitalized if it starts with a letter. A negative duration, caused by clock skew, counts as
+     * zero.
+     */
     public static String print(Duration duration) {
         long seconds = duration.toSeconds();
         if (seconds < 1) {
@@ -46,13 +52,13 @@ public final class HumanDuration {
         return seconds / 3600 / 24 / 365 + " years";
     }
 
-    /** How long ago, inside a sentence: {@code about a minute ago}. */
+    /** Formats an age for use inside a sentence: {@code about a minute ago}. */
     public static String ago(Duration duration) {
         String text = print(duration);
         return Character.toLowerCase(text.charAt(0)) + text.substring(1) + " ago";
     }
 
-    /** An estimate: to whole seconds, but never to none. */
+    /** Formats an estimate, rounded to whole seconds and at least one second. */
     public static String about(Duration duration) {
         return "about " + GoDuration.print(Duration.ofSeconds(Math.max(1, duration.plusMillis(500).toSeconds())));
     }

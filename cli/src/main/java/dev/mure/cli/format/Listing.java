@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Rows of named cells, printed as a table with fixed columns or as {@code --format} says. */
+/** Rows of named cells, printed as a table with fixed columns or according to {@code --format}. */
 public final class Listing {
 
     /**
-     * A cell of each row.
+     * A column.
      *
      * @param field its name in templates and JSON
-     * @param header its name in a table's first line
-     * @param shown whether a table has it unless it is asked for
+     * @param header its heading in a table
+     * @param shown true if the default table includes it
      */
     public record Column(String field, String header, boolean shown) {
         public Column(String field, String header) {
@@ -31,7 +31,7 @@ public final class Listing {
         this.columns = columns;
     }
 
-    /** Adds a row: a cell per column, a text or whether something is so. */
+    /** Adds a row with one cell per column, each a string or a boolean. */
     public void add(Object... cells) {
         if (cells.length != columns.size()) {
             throw new IllegalArgumentException("cells: " + cells.length + " (expected: " + columns.size() + ")");
@@ -40,11 +40,11 @@ public final class Listing {
     }
 
     /**
-     * The text to print.
+     * Returns the text to print.
      *
-     * @param format value of {@code --format}: {@code table}, {@code table TEMPLATE}, {@code json}, a template; null or empty for
-     *            the usual table
-     * @throws IllegalArgumentException when the format is not understood, with a line that says why
+     * @param format the value of {@code --format}: {@code table}, {@code table TEMPLATE}, {@code json} or a template;
+     *     null or empty for the default table
+     * @throws IllegalArgumentException if the format is invalid, with a one-line reason
      */
     public String print(@Nullable String format) {
         if (format == null || format.isEmpty() || format.equals("table")) {
@@ -64,7 +64,7 @@ public final class Listing {
         return text.toString();
     }
 
-    /** Whether a format prints a table, in which cells may be decorated. */
+    /** True if the format prints a table, in which cells may be decorated. */
     public static boolean isTable(@Nullable String format) {
         return format == null || format.isEmpty() || format.equals("table") || format.startsWith("table ");
     }
@@ -119,7 +119,7 @@ public final class Listing {
     }
 
     private Template parse(String source) {
-        // Before there is a row, for there may be none.
+        // Validate against a blank row, because there may be no rows.
         return Template.parse(source, fields(new Object[columns.size()]));
     }
 

@@ -1,10 +1,10 @@
 package dev.mure.cli.format;
 
-/** Orders names as people do: {@code web2} before {@code web10}. */
+/** Compares names in natural order: {@code web2} before {@code web10}. */
 public final class NaturalOrder {
     private NaturalOrder() {}
 
-    /** As {@link java.util.Comparator#compare}. */
+    /** Compares two names, with the contract of {@link java.util.Comparator#compare}. */
     public static int compare(String left, String right) {
         int i = 0;
         int j = 0;

@@ -9,7 +9,10 @@ import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 
-/** A point in time as Docker's flags take it: a date, a time, seconds since 1970, or how long ago. */
+/**
+ * Parses a point in time in the syntax of Docker's flags: a date, a timestamp, seconds since 1970, or a duration before
+ * now.
+ */
 public final class PointInTime {
     public static final String EXPECTED =
             "a time such as 2026-01-02T13:23:37Z, seconds since 1970, or how long ago, such as 42m";
@@ -18,10 +21,10 @@ public final class PointInTime {
     private PointInTime() {}
 
     /**
-     * Reads one.
+     * Parses the text.
      *
-     * @param zone of dates and times that name none
-     * @throws IllegalArgumentException when the text is none
+     * @param zone the zone for dates and times that specify none
+     * @throws IllegalArgumentException if the text is not a point in time
      */
     public static Instant parse(String text, Instant now, ZoneId zone) {
         if (text.matches("[0-9]{5,}(\\.[0-9]{1,9})?")) {

@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Published ports as lists show them. */
+/** Formats published ports for tables. */
 public final class PortListText {
     private PortListText() {}
 
-    /** As Docker's tables have them: {@code *:8080->80/tcp}, with commas between. */
+    /** Formats ports as in Docker's tables: {@code *:8080->80/tcp}, comma-separated. */
     public static String print(List<PortConfig> ports) {
         StringBuilder text = new StringBuilder();
         for (PortConfig port : ports) {
@@ -22,7 +22,7 @@ public final class PortListText {
     }
 
     /**
-     * Those that every node answers on, as Docker's list of services has them: neighbours together, {@code *:8000-8002->80/tcp} or
+     * Formats ingress ports as in Docker's service list, merging consecutive ports: {@code *:8000-8002->80/tcp} or
      * {@code *:8000-8002->8000-8002/tcp}.
      */
     public static String printRanges(List<IngressPort> ports) {
@@ -39,7 +39,7 @@ public final class PortListText {
         return text.toString();
     }
 
-    /** Whether a port belongs to the range that began with another one. */
+    /** True if the port at index {@code next} extends the range that starts at index {@code from}. */
     private static boolean goesOn(List<IngressPort> ports, int from, int next) {
         IngressPort first = ports.get(from);
         IngressPort port = ports.get(next);

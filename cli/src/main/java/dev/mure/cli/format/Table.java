@@ -3,7 +3,10 @@ package dev.mure.cli.format;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Text in columns as Docker lays it out: cells at least ten wide, three spaces between them, the last one not padded. */
+/**
+ * Lays out text in columns as Docker does: cells at least ten characters wide, three spaces between them, the last one
+ * not padded.
+ */
 public final class Table {
     private static final int MIN_WIDTH = 10;
     private static final int PADDING = 3;
@@ -16,7 +19,7 @@ public final class Table {
         return this;
     }
 
-    /** All rows, each with a line end. */
+    /** Returns all rows, each ending with a newline. */
     public String print() {
         int[] widths = widths();
         StringBuilder text = new StringBuilder();

@@ -8,26 +8,29 @@ import dev.mure.v1.TaskView;
 import java.time.Duration;
 import java.time.Instant;
 
-/** What there is to say of a task that does not run: why, and how it goes on after several failures in a row. */
+/** Describes why a task is not running, and its crash loop after several consecutive failures. */
 public final class TaskProblemText {
-    /** A single restart is nothing to talk about. */
+    /** A single restart is not reported as a crash loop. */
     private static final int FEWEST_RESTARTS = 2;
 
     private TaskProblemText() {}
 
-    /** For example {@code task: non-zero exit (1); crash loop: 4 restarts in a row}; empty if nothing is wrong. */
+    /**
+     * Describes the problem, for example {@code task: non-zero exit (1); crash loop: 4 restarts in a row}; empty if
+     * there is none.
+     */
     public static String words(TaskView view) {
         String error = view.getTask().getStatus().getError();
         String why = view.getTrouble().isEmpty() ? error : view.getTrouble();
-        // An error of its own is news; the loop is what there is to say while it waits.
+        // A task's own error takes precedence; the crash loop is reported while the task waits to start.
         String loop = error.isEmpty() ? crashLoop(view.getTask()) : "";
         return why + (why.isEmpty() || loop.isEmpty() ? "" : "; ") + loop;
     }
 
     /**
-     * The same with the time of the next start: {@code …; crash loop: 4 restarts in a row, next in 35s}.
+     * Describes the problem with the time of the next start: {@code …; crash loop: 4 restarts in a row, next in 35s}.
      *
-     * @param now compared with the task's own times, each of which is known on the state's clock and on the wall
+     * @param now compared with the task's status time, which is recorded on both the state clock and the wall clock
      */
     public static String words(TaskView view, Instant now) {
         String words = words(view);

@@ -1,4 +1,4 @@
-/** How values are written and read: sizes, times, tables, states. Pure; knows nothing of commands. */
+/** Formats and parses values: sizes, times, tables, states. Pure, and independent of commands. */
 @NullMarked
 package dev.mure.cli.format;
 

@@ -1,6 +1,9 @@
 package dev.mure.cli.process;
 
-/** Nobody reads what the command prints any more, as behind {@code | head -1}. It has done its work. */
+/**
+ * Thrown when the reader of the command's output has closed the pipe, as with {@code | head -1}. The command has done
+ * its work.
+ */
 public final class BrokenPipeException extends RuntimeException {
 
     public BrokenPipeException() {

@@ -8,39 +8,39 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a run takes from outside.
+ * All external dependencies of one CLI run.
  *
  * @param in standard input
  * @param out standard output
  * @param err standard error
  * @param variables environment variables
- * @param time clocks
- * @param ids new names for requests
- * @param screen what is known of the terminal behind {@code out}
- * @param interrupts what can end the run from outside
+ * @param time the clocks
+ * @param ids the generator of request ids
+ * @param screen the properties of the terminal behind {@code out}
+ * @param interrupts the hooks that run when the process is interrupted
  */
 public record CliEnvironment(InputStream in, PrintStream out, PrintStream err, Map<String, String> variables,
         TimeSource time,
         RandomIds ids, Screen screen, InterruptHooks interrupts) {
 
-    /** The same with another variable. */
+    /** Returns a copy with the variable set. */
     public CliEnvironment with(String name, String value) {
         Map<String, String> more = new HashMap<>(variables);
         more.put(name, value);
         return new CliEnvironment(in, out, err, more, time, ids, screen, interrupts);
     }
 
-    /** The same with another standard input. */
+    /** Returns a copy with another standard input. */
     public CliEnvironment reading(InputStream input) {
         return new CliEnvironment(input, out, err, variables, time, ids, screen, interrupts);
     }
 
-    /** The same for a part of the run that must not redraw and that nobody can interrupt alone. */
+    /** Returns a copy for a nested part of the run, with the given screen and without interrupt hooks of its own. */
     public CliEnvironment inside(Screen otherScreen) {
         return new CliEnvironment(in, out, err, variables, time, ids, otherScreen, InterruptHooks.NONE);
     }
 
-    /** The value of an environment variable; null when it is not set or empty. */
+    /** Returns the value of an environment variable; null if it is unset or empty. */
     public @Nullable String variable(String name) {
         String value = variables.get(name);
         return value == null || value.isEmpty() ? null : value;

@@ -1,6 +1,9 @@
 package dev.mure.cli.process;
 
-/** Ends a command with one plain line for the user and an exit code. It is an answer, not a bug: it has no stack trace. */
+/**
+ * Ends a command with a one-line message for the user and an exit code. It is an expected outcome, not a bug, so it has
+ * no stack trace.
+ */
 public class CommandException extends RuntimeException {
     private final ExitCode exitCode;
 
@@ -9,7 +12,7 @@ public class CommandException extends RuntimeException {
         this.exitCode = exitCode;
     }
 
-    /** The line for the user. */
+    /** Returns the message for the user; never null. */
     @Override
     public String getMessage() {
         String message = super.getMessage();

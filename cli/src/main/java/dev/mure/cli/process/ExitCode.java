@@ -2,7 +2,7 @@ package dev.mure.cli.process;
 
 import java.util.List;
 
-/** How a run of {@code mure} ended. The numbers are part of the interface: scripts rest on them. */
+/** An exit code of {@code mure}. The numbers are part of the public interface, because scripts depend on them. */
 public final class ExitCode {
     public static final ExitCode OK = new ExitCode(0,
             "Done as asked. For 'service rollback' and 'rollout watch' also a rollback that was asked for.");
@@ -37,23 +37,23 @@ public final class ExitCode {
         this.meaning = meaning;
     }
 
-    /** Mure's own, by their numbers. */
+    /** Returns Mure's own exit codes in numeric order. */
     public static List<ExitCode> all() {
         return List.of(OK, FAILURE, UNREACHABLE, OUTCOME_UNKNOWN, PAUSED, ROLLED_BACK, ROLLBACK_FAILED, TIMED_OUT, BUG,
                 WRONG_USAGE, INTERRUPTED);
     }
 
-    /** That of a program that was run for the user. */
+    /** Returns the exit code of a process that was run on the user's behalf. */
     public static ExitCode ofProgram(int number) {
         return number == OK.number ? OK : new ExitCode(number, "What the program ended with.");
     }
 
-    /** As the manual says it. */
+    /** Returns the description shown in the manual. */
     public String meaning() {
         return meaning;
     }
 
-    /** The number that the operating system gets. */
+    /** Returns the exit status passed to the operating system. */
     public int number() {
         return number;
     }

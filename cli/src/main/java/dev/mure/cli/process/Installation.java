@@ -4,24 +4,24 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The distribution that a command line is part of.
+ * The installed distribution that this CLI belongs to.
  *
- * @param root the directory with {@code bin}, {@code lib} and {@code docs}
+ * @param root the directory that contains {@code bin}, {@code lib} and {@code docs}
  */
 public record Installation(Path root) {
 
-    /** Empty unless {@code bin/mure} started this process. */
+    /** Returns the installation of this process; empty unless it was started by {@code bin/mure}. */
     public static Optional<Installation> ofThisProcess() {
         return Optional.ofNullable(System.getProperty("mure.launcher"))
                 .map(launcher -> new Installation(Path.of(launcher, "../..").normalize()));
     }
 
-    /** The pages of the manual. */
+    /** Returns the directory of the manual. */
     public Path docs() {
         return root.resolve("docs");
     }
 
-    /** The jars, and for each program a file that lists its own. */
+    /** Returns the directory with the jars and, for each executable, a file that lists the jars it needs. */
     public Path lib() {
         return root.resolve("lib");
     }

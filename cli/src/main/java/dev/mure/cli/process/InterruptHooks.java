@@ -1,18 +1,18 @@
 package dev.mure.cli.process;
 
-/** What is still done when somebody ends the process with Ctrl-C or SIGTERM. */
+/** Registers cleanup actions that run when the process is terminated by Ctrl-C or SIGTERM. */
 public interface InterruptHooks {
 
-    /** Ends what it stands for. */
+    /** A registered action; closing the registration removes the action. */
     interface Registration extends AutoCloseable {
         @Override
         void close();
     }
 
-    /** Does something when the process is ended before the registration is closed. */
+    /** Runs the action if the process is terminated before the returned registration is closed. */
     Registration before(Runnable lastAct);
 
-    /** Nobody ends this run from outside, or whoever made it looks after that. */
+    /** No-op hooks, for a run that is never interrupted externally or whose creator handles interruption. */
     InterruptHooks NONE = new InterruptHooks() {
         @Override
         public Registration before(Runnable lastAct) {
@@ -20,7 +20,7 @@ public interface InterruptHooks {
         }
     };
 
-    /** Those of this process. The JVM itself ends with 130 after Ctrl-C. */
+    /** Uses the shutdown hooks of this JVM. The JVM itself exits with 130 after Ctrl-C. */
     InterruptHooks OF_THIS_PROCESS = new InterruptHooks() {
         @Override
         public Registration before(Runnable lastAct) {
@@ -28,7 +28,7 @@ public interface InterruptHooks {
                 try {
                     lastAct.run();
                 } catch (BrokenPipeException | CommandException e) {
-                    // Nobody is left who could be told.
+                    // The process is exiting, so the error cannot be reported.
                 }
             }, "mure-last-act");
             Runtime.getRuntime().addShutdownHook(hook);
@@ -36,7 +36,7 @@ public interface InterruptHooks {
                 try {
                     Runtime.getRuntime().removeShutdownHook(hook);
                 } catch (IllegalStateException e) {
-                    // The process is ending: the hook runs.
+                    // Shutdown is already in progress, so the hook runs.
                 }
             };
         }

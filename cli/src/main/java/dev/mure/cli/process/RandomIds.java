@@ -1,12 +1,12 @@
 package dev.mure.cli.process;
 
-/** Where ids of requests come from. */
+/** Generates request ids. */
 @FunctionalInterface
 public interface RandomIds {
-    /** A text that nobody else has made or will make. */
+    /** Returns a globally unique id. */
     String next();
 
-    /** Of 122 random bits. */
+    /** Generates random UUIDs (122 random bits). */
     RandomIds UUIDS = new RandomIds() {
         @Override
         public String next() {

@@ -5,16 +5,19 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
-/** Whether standard output is a terminal, and how wide it is. */
+/** Reports whether standard output is a terminal, and its width. */
 public interface Screen {
 
-    /** Whether lines can be redrawn, and are cut where a file or a pipe gets them whole. */
+    /**
+     * True if output goes to a terminal, where lines can be redrawn and are truncated to fit. Files and pipes get whole
+     * lines.
+     */
     boolean isTerminal();
 
-    /** Columns of the terminal. */
+    /** Returns the terminal width in columns. */
     int columns();
 
-    /** No terminal: a file, a pipe, a test. */
+    /** No terminal: output goes to a file, a pipe or a test. */
     Screen NONE = new Screen() {
         @Override
         public boolean isTerminal() {
@@ -27,7 +30,7 @@ public interface Screen {
         }
     };
 
-    /** The terminal that this process was started from. The launcher says whether there is one, because the JDK can't. */
+    /** The terminal that this process was started from. The launcher script detects it, because the JDK cannot. */
     Screen OF_THIS_PROCESS = new Screen() {
         @Override
         public boolean isTerminal() {
@@ -40,7 +43,7 @@ public interface Screen {
         }
     };
 
-    /** Assumed when a terminal does not tell. */
+    /** Width assumed when the terminal does not report one. */
     int DEFAULT_COLUMNS = 80;
 
     private static int sttyColumns() {

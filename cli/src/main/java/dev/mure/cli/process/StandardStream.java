@@ -12,16 +12,16 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What a command prints to. The JDK's own streams pass over what can't be written: a command without a reader would go on for ever, and one
- * whose disk is full would seem to have done its work.
+ * Standard output or error that throws on write failures. The JDK's streams swallow them, so a command whose reader has
+ * exited would run forever, and a command whose disk is full would appear to succeed.
  */
 public final class StandardStream extends OutputStream {
-    /** What a descriptor leads to when there is somebody behind it who can go. */
+    /** Link targets of file descriptors whose reader can go away. */
     private static final List<String> READERS = List.of("pipe:", "socket:", "/dev/pts/", "/dev/tty");
 
     private final OutputStream file;
     private final Path descriptor;
-    /** Where errors are told there is no place to tell of its own. */
+    /** False for standard error, because its own write failures cannot be reported anywhere. */
     private final boolean mayFail;
 
     private StandardStream(OutputStream file, Path descriptor, boolean mayFail) {
@@ -30,17 +30,19 @@ public final class StandardStream extends OutputStream {
         this.mayFail = mayFail;
     }
 
-    /** Standard output. */
+    /** Returns standard output. */
     public static PrintStream out() {
         return to(new FileOutputStream(FileDescriptor.out), Path.of("/proc/self/fd/1"), true, 8192);
     }
 
-    /** Standard error. */
+    /** Returns standard error. */
     public static PrintStream err() {
         return to(new FileOutputStream(FileDescriptor.err), Path.of("/proc/self/fd/2"), false, 512);
     }
 
-    /** @param descriptor a link to what is behind the file */
+    /**
+     * @param descriptor the symbolic link that identifies what {@code file} writes to
+     */
     static PrintStream to(OutputStream file, Path descriptor, boolean mayFail, int bufferSize) {
         return new PrintStream(new BufferedOutputStream(new StandardStream(file, descriptor, mayFail), bufferSize),
                 false, StandardCharsets.UTF_8);
@@ -52,10 +54,10 @@ public final class StandardStream extends OutputStream {
     }
 
     /**
-     * Writes all of it.
+     * Writes all bytes.
      *
-     * @throws BrokenPipeException when nobody reads it
-     * @throws CommandException when there is no room for it, say
+     * @throws BrokenPipeException if the reader has gone away
+     * @throws CommandException if the write fails for another reason, such as a full disk
      */
     @Override
     public void write(byte[] bytes, int offset, int length) {
@@ -76,7 +78,7 @@ public final class StandardStream extends OutputStream {
             String target = Files.readSymbolicLink(descriptor).toString();
             return READERS.stream().anyMatch(target::startsWith);
         } catch (IOException e) {
-            // Without `/proc` it is the likelier thing.
+            // Without `/proc`, assume the more likely cause: a broken pipe.
             return true;
         }
     }

@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The user's terminal, whose keys go to the command as they are. By `stty`: any library for it takes longer than the rest of a start. */
+/**
+ * The user's terminal in raw mode, so that keystrokes reach the command unprocessed. Uses `stty`, because loading any
+ * terminal library takes longer than the rest of the startup.
+ */
 public final class Terminal implements AutoCloseable {
     private final String settings;
     private final TerminalSize size;
@@ -21,7 +24,7 @@ public final class Terminal implements AutoCloseable {
         this.size = size;
     }
 
-    /** Takes over the terminal behind standard input; empty if it is none. */
+    /** Switches the terminal on standard input to raw mode; returns empty if standard input is not a terminal. */
     public static Optional<Terminal> takeOver() {
         List<String> lines = run("stty -g && stty size && stty raw -echo");
         return lines.size() < 2 ? Optional.empty() : Optional.of(new Terminal(lines.getFirst(), size(lines.get(1))));
@@ -31,15 +34,15 @@ public final class Terminal implements AutoCloseable {
         return size;
     }
 
-    /** That of the terminal which this process was started from; without one there is none. */
+    /** Returns the size of the controlling terminal, or an empty size if there is no terminal. */
     public static TerminalSize sizeOfScreen() {
         List<String> lines = run("stty size </dev/tty");
         return lines.isEmpty() ? TerminalSize.getDefaultInstance() : size(lines.getFirst());
     }
 
-    /** Has somebody told whenever the user changes its size. */
+    /** Calls the listener whenever the user resizes the terminal. */
     public static void onResize(Consumer<TerminalSize> listener) {
-        // The class is the JDK's own and without a replacement: where it is missing the size stays as it was.
+        // sun.misc.Signal is JDK-internal and has no replacement. If it is missing, resizes are ignored.
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
@@ -56,7 +59,7 @@ public final class Terminal implements AutoCloseable {
             Object _ = signal.getMethod("handle", signal, handler)
                     .invoke(null, signal.getConstructor(String.class).newInstance("WINCH"), told);
         } catch (ReflectiveOperationException e) {
-            // As said above.
+            // Best effort; see above.
         }
     }
 
@@ -85,7 +88,7 @@ public final class Terminal implements AutoCloseable {
         }
     }
 
-    /** Gives the terminal back as it was. */
+    /** Restores the terminal's original settings. */
     @Override
     public synchronized void close() {
         if (!restored) {
@@ -94,7 +97,7 @@ public final class Terminal implements AutoCloseable {
         }
     }
 
-    /** Gives back one that may not be there. */
+    /** Restores the terminal's original settings; a no-op for null. */
     public static void giveBack(@Nullable Terminal terminal) {
         if (terminal != null) {
             terminal.close();

@@ -5,19 +5,19 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.locks.LockSupport;
 
-/** Time as the command line sees it; a fake one makes tests quick and exact. */
+/** The CLI's clock. Tests substitute a fake to be fast and deterministic. */
 public interface TimeSource {
 
-    /** Wall time, only for display. */
+    /** Returns the wall-clock time; use it for display only. */
     Instant now();
 
-    /** Monotonic nanoseconds, for deadlines. */
+    /** Returns monotonic nanoseconds, for deadlines. */
     long nanoTime();
 
-    /** Waits; returns early when the thread is interrupted. */
+    /** Sleeps for the duration; returns early if the thread is interrupted. */
     void pause(Duration duration);
 
-    /** The machine's own clocks. */
+    /** The system clocks. */
     TimeSource SYSTEM = new TimeSource() {
         @Override
         public Instant now() {

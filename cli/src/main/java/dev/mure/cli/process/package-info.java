@@ -1,4 +1,4 @@
-/** What a run of the command line gets from whoever starts it, and what it gives back: streams, variables, time, exit code. */
+/** The CLI's interface to the process that starts it: streams, environment variables, time and the exit code. */
 @NullMarked
 package dev.mure.cli.process;
 

@@ -18,12 +18,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a service is as asked. A rollout says itself when it is over, and it has watched its tasks; without one, all
- * tasks have to run for the service's monitor time as this command sees it, or to have done what they are there for. Pure: time comes
- * in.
+ * Decides when a service has converged. A rollout monitors its own tasks and reports its completion. Without a rollout,
+ * all tasks must either have completed or keep running for the service's monitor period, as observed by this command.
+ * Pure: the current time is a parameter.
  */
 public final class Convergence {
-    /** With more slots only the sum is shown. */
+    /** Above this number of slots, only the total is shown. */
     private static final int MAX_SLOT_LINES = 20;
     private static final int MAX_ERROR_LINES = 5;
     private static final Duration DEFAULT_MONITOR = Duration.ofSeconds(5);
@@ -34,28 +34,31 @@ public final class Convergence {
 
     private @Nullable ServiceProgress newest;
     private long newestNanos;
-    /** Since when all tasks run or have completed; only while {@link #allRun}. */
+    /** Time since which all tasks have been running or complete; valid only while {@link #allRunning}. */
     private long allRunSinceNanos;
     private boolean allRun;
     private boolean failureDetected;
-    /** The most tasks that were as asked at once while no rollout was under way, and since when. */
+    /**
+     * Highest number of tasks that were converged at the same time while no rollout was in progress. The next field is
+     * the time of that progress.
+     */
     private int mostAsAsked = -1;
     private long progressSinceNanos;
-    /** Why it is being rolled back, as the rollback's beginning said it. */
+    /** Reason for the rollback, as reported when the rollback started. */
     private String rollback = "";
     private boolean sawUpdate;
     private final WaitReasonTracker waiting = new WaitReasonTracker();
 
     /**
-     * @param name of the service as the user typed it
-     * @param goal what the command waits for
+     * @param name the service name as the user typed it
+     * @param goal the outcome that the command waits for
      */
     public Convergence(String name, ConvergenceGoal goal) {
         this.name = name;
         this.goal = goal;
     }
 
-    /** Takes in what a manager sent. */
+    /** Records a progress update from a manager. */
     public void observe(ServiceProgress progress, long nowNanos) {
         newest = progress;
         newestNanos = nowNanos;
@@ -84,7 +87,7 @@ public final class Convergence {
         }
     }
 
-    /** Whether the command can end. */
+    /** Returns the outcome so far, which determines whether the command can exit. */
     public ConvergenceResult verdict(long nowNanos) {
         if (newest == null) {
             return new ConvergenceResult.Pending();
@@ -135,7 +138,7 @@ public final class Convergence {
             return notStable(newest, "nothing starts the others again");
         }
         if (SlotLines.isJob(newest) && newest.getService().getRunningTasks() > 0) {
-            // It takes as long as it takes.
+            // The progress deadline does not apply while a job is running.
             progressSinceNanos = nowNanos;
         }
         Duration deadline = progressDeadline();
@@ -151,7 +154,7 @@ public final class Convergence {
                 whatIsWrong(progress));
     }
 
-    /** Whether nothing runs because all tasks have done what they are there for; there is nothing to watch then. */
+    /** True if all tasks have completed, so that nothing is left to monitor. */
     private static boolean isCompleted(ServiceProgress progress) {
         return SlotLines.slots(progress) > 0 && SlotLines.completed(progress) == SlotLines.slots(progress);
     }
@@ -167,7 +170,10 @@ public final class Convergence {
         return lines;
     }
 
-    /** Whether somebody asked for something else than what is followed. A rollback is no replacement but an end of it. */
+    /**
+     * True if another request has superseded the revision being followed. A rollback does not count: it is an outcome
+     * of the update.
+     */
     private boolean isReplaced(ServiceView service, RolloutState state) {
         long wanted = switch (goal) {
             case ConvergenceGoal.Updated(long revision) -> revision;
@@ -189,7 +195,7 @@ public final class Convergence {
         return new ConvergenceResult.Stopped(exitCode, docker + rollout.getMessage(), details);
     }
 
-    /** What there is to see; null before a manager sent anything. */
+    /** Returns the progress to display; null before the first update from a manager. */
     public @Nullable ProgressSnapshot picture(long nowNanos) {
         if (newest == null) {
             return null;
@@ -203,14 +209,14 @@ public final class Convergence {
                         : "overall progress: ") + count + " tasks";
         boolean underWay = isUnderWay(state(newest.getService()));
         Verification verification = verification(newest, nowNanos);
-        // That tasks are watched is said already.
+        // The verification line already shows that tasks are being monitored.
         boolean waits = underWay && !(verification instanceof ProgressSnapshot.Waiting);
         return new ProgressSnapshot(rollback, overall, slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(newest, slots),
                 waits ? waiting.lines(nowNanos) : List.of(), underWay ? left(newest, nowNanos) : Optional.empty(),
                 verification);
     }
 
-    /** Why nothing runs, or not all reach it; empty if there is no more to say. */
+    /** Returns a note on why no task runs or the service is not fully reachable; empty if there is nothing to add. */
     private String remark(ServiceProgress progress) {
         if (isCompleted(progress)) {
             return "complete: its tasks have done their work; 'mure service update --force " + serviceName()
@@ -276,20 +282,22 @@ public final class Convergence {
         return known.isEmpty() ? name : known;
     }
 
-    /** The state of the rollout to the current revision; one to another revision is history. */
+    /**
+     * Returns the state of the rollout to the current revision. A rollout to any other revision is stale and ignored.
+     */
     private static RolloutState state(ServiceView service) {
         return service.hasRollout() && service.getRollout().getToRevision() == service.getRevision()
                 ? service.getRollout().getState()
                 : RolloutState.ROLLOUT_STATE_UNSPECIFIED;
     }
 
-    /** Whether the rollout to the current revision is paused. */
+    /** True if the rollout to the current revision is paused. */
     public static boolean isPaused(ServiceView service) {
         RolloutState state = state(service);
         return state == RolloutState.ROLLOUT_STATE_PAUSED || state == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED;
     }
 
-    /** What ends a pause. */
+    /** Returns a hint with the commands that resume or abort a paused rollout. */
     public static String howToGoOn(String service) {
         return "go on with 'mure rollout resume " + service + "', go back with 'mure rollout abort " + service + "'";
     }
@@ -304,7 +312,7 @@ public final class Convergence {
                 || state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
     }
 
-    /** Whether a pause is what somebody asked for, now or in the policy. */
+    /** True if the pause was requested, either explicitly or by the update policy. */
     private static boolean isPlanned(PauseCause cause) {
         return switch (cause) {
             case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE, PAUSE_CAUSE_STEP -> true;
@@ -312,7 +320,9 @@ public final class Convergence {
         };
     }
 
-    /** Whether there is a rollback that matters here; for who only scales, one that ended before is history. */
+    /**
+     * True if a rollback is relevant to the goal. A command that only scales ignores a rollback that finished earlier.
+     */
     private boolean followsRollback(ServiceView service) {
         RolloutState state = state(service);
         return isRollback(state) && (!(goal instanceof ConvergenceGoal.Stable) || isUnderWay(state) || !rollback.isEmpty());

@@ -1,25 +1,25 @@
 package dev.mure.cli.progress;
 
-/** What a command that follows a service waits for. */
+/** The outcome that a command waits for while it follows a service. */
 public sealed interface ConvergenceGoal {
 
-    /** All tasks run, and go on for the monitor time: after a create or a change of the number of tasks. */
+    /** All tasks keep running for the monitor period; used after creating or scaling a service. */
     record Stable() implements ConvergenceGoal {}
 
     /**
      * The rollout of an update completes.
      *
-     * @param revision that the update made current; 0 = not known
+     * @param revision the revision that the update made current; 0 if unknown
      */
     record Updated(long revision) implements ConvergenceGoal {}
 
     /**
-     * A rollback that was asked for completes.
+     * A requested rollback completes.
      *
-     * @param revision that the rollback made current; 0 = not known
+     * @param revision the revision that the rollback made current; 0 if unknown
      */
     record TakenBack(long revision) implements ConvergenceGoal {}
 
-    /** The rollout that there is ends, whoever asked for it. */
+    /** The current rollout finishes, regardless of which request started it. */
     record RolloutOver() implements ConvergenceGoal {}
 }

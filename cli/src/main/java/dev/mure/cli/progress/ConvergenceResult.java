@@ -3,21 +3,21 @@ package dev.mure.cli.progress;
 import dev.mure.cli.process.ExitCode;
 import java.util.List;
 
-/** Whether there is more to wait for. */
+/** The result of checking whether a service has converged. */
 public sealed interface ConvergenceResult {
 
-    /** Go on looking. */
+    /** The service has not converged yet; keep waiting. */
     record Pending() implements ConvergenceResult {}
 
-    /** The service is as asked. */
+    /** The service has converged. */
     record Done() implements ConvergenceResult {}
 
     /**
-     * It will not be as asked.
+     * The service will not converge.
      *
-     * @param exitCode what became of it
-     * @param message one line, in Docker's words where it has some
-     * @param details further lines: the failure behind it, what can be done; may be empty
+     * @param exitCode the exit code for this outcome
+     * @param message one line, in Docker's wording where Docker has an equivalent
+     * @param details additional lines, such as the underlying failure or next steps; may be empty
      */
     record Stopped(ExitCode exitCode, String message, List<String> details) implements ConvergenceResult {
         public Stopped {

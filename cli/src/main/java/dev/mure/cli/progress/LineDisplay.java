@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** For files and pipes: a line for each change that matters. States on the way to running are left out, as Docker does. */
+/** Prints one line per relevant change, for files and pipes. Like Docker, omits the task states before RUNNING. */
 public final class LineDisplay implements ProgressDisplay {
-    /** An estimate that grew by less is no news. */
+    /** An estimate that grew by less than this is not printed again. */
     private static final Duration SLACK = Duration.ofSeconds(5);
 
     private final PrintStream out;
-    /** What each slot showed last, blanks left out, so that an error that stays is not told again. */
+    /** The last error or final state of each slot, so that a persistent error is printed only once. */
     private final Map<String, SlotLine> lastWords = new HashMap<>();
     private @Nullable ProgressSnapshot last;
 
@@ -62,7 +62,7 @@ public final class LineDisplay implements ProgressDisplay {
             SlotLine spoken = lastWords.get(slot.id());
             boolean isNew = before == null || i >= before.slots().size();
             if (isNew || (!slot.error().isEmpty() && (spoken == null || !spoken.error().equals(slot.error())))) {
-                // Two blanks, as Docker's output has them.
+                // Two spaces, as in Docker's output.
                 lines.add(slot.id() + ": " + (slot.error().isEmpty() ? " " : slot.error()));
             }
             if (!slot.error().isEmpty() || slot.position() == SlotLine.END) {
@@ -71,7 +71,7 @@ public final class LineDisplay implements ProgressDisplay {
         }
     }
 
-    /** Whether a reason stood there before; time that counts down is no news. */
+    /** True if the list contains the reason, ignoring countdowns. */
     private static boolean isAmong(String reason, List<String> reasons) {
         for (String other : reasons) {
             if (WaitReason.of(other).subject().equals(WaitReason.of(reason).subject())) {
@@ -81,7 +81,7 @@ public final class LineDisplay implements ProgressDisplay {
         return false;
     }
 
-    /** Whether an estimate is the first one, or much longer than it seemed a moment ago. */
+    /** True if the estimate is the first one, or much longer than the previous one. */
     private static boolean isNews(Optional<Duration> left, Optional<Duration> before) {
         if (left.isEmpty() || before.isEmpty()) {
             return left.isPresent();
@@ -90,7 +90,7 @@ public final class LineDisplay implements ProgressDisplay {
         return grown.compareTo(SLACK) > 0 && grown.compareTo(before.get().dividedBy(4)) > 0;
     }
 
-    /** Whether the verification says something that it did not say before; seconds that count down are no news. */
+    /** True if verification has entered a new phase that has a message. A changed countdown does not count. */
     private static boolean begins(@Nullable ProgressSnapshot before, ProgressSnapshot now) {
         return !ProgressSnapshot.words(now.verification()).isEmpty()
                 && (before == null || before.verification().getClass() != now.verification().getClass());

@@ -1,16 +1,16 @@
 package dev.mure.cli.progress;
 
-/** Shows pictures one after another. */
+/** Displays a sequence of progress snapshots. */
 public interface ProgressDisplay {
 
-    /** Shows what changed since the last picture. */
+    /** Displays the changes since the previous snapshot. */
     void show(ProgressSnapshot picture);
 
-    /** Shows nothing. */
+    /** Displays nothing. */
     ProgressDisplay QUIET = new ProgressDisplay() {
         @Override
         public void show(ProgressSnapshot picture) {
-            // That is what quiet means.
+            // No output in quiet mode.
         }
     };
 }

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What there is to see of a service on its way, at one moment.
+ * The displayable progress of a service at one point in time.
  *
- * @param rollback why it is rolled back, in Docker's words; empty if it is not
+ * @param rollbackReason the reason for the rollback, in Docker's wording; empty if there is no rollback
  * @param overall for example {@code overall progress: 1 out of 3 tasks}
- * @param slots a line per slot; none when there are too many to show
- * @param waitingFor what keeps the rollout from going on, one line each
- * @param left time until the rollout completes if nothing goes wrong, as far as it is known
- * @param verification whether the tasks are being watched after all run
+ * @param slots one line per slot; empty if there are too many to show
+ * @param waitingFor the conditions that block the rollout, one line each
+ * @param remaining estimated time until the rollout completes if nothing fails; empty if unknown
+ * @param verification the state of the monitoring that starts once all tasks are running
  */
 public record ProgressSnapshot(String rollback, String overall, List<SlotLine> slots, List<String> waitingFor,
         Optional<Duration> left, Verification verification) {
@@ -23,12 +23,12 @@ public record ProgressSnapshot(String rollback, String overall, List<SlotLine> s
     }
 
     /**
-     * A slot.
+     * The progress of one slot.
      *
      * @param id for example {@code 1/3}
-     * @param state of the task with the wanted revision; empty while there is none
-     * @param position of that state on the way to running, 0 to {@link #END}
-     * @param error what is wrong; shown instead of the state
+     * @param state the state of the task with the desired revision; empty while there is no such task
+     * @param position the progress of that state towards RUNNING, from 0 to {@link #END}
+     * @param error the task's error, shown instead of the state
      */
     public record SlotLine(String id, String state, int position, String error) {
         /** Position of a running task. */
@@ -39,27 +39,28 @@ public record ProgressSnapshot(String rollback, String overall, List<SlotLine> s
         }
     }
 
-    /** Watching that running tasks stay so. */
+    /** The state of verifying that tasks keep running. */
     public sealed interface Verification {}
 
-    /** Not all tasks run. */
+    /** Not all tasks are running yet. */
     public record NotYet() implements Verification {}
 
-    /** They have to go on for so many seconds, rounded up. */
+    /** The tasks must keep running for this many more seconds, rounded up. */
     public record Waiting(long seconds) implements Verification {}
 
-    /** One of them ended while it was watched. */
+    /** A task exited during the monitor period. */
     public record FailureDetected() implements Verification {}
 
     /**
-     * Done.
+     * The service has converged.
      *
-     * @param service its name
-     * @param end one more line: how a rollback ended, in Docker's words, that nothing runs on, or where a port does not answer; empty if there is nothing to add
+     * @param service the service name
+     * @param note an additional line: how a rollback ended (in Docker's wording), that all tasks have completed, or
+     *     where a port is unreachable; empty if there is nothing to add
      */
     public record Converged(String service, String end) implements Verification {}
 
-    /** The words after {@code verify: }; empty when there is nothing to say. */
+    /** Returns the text after {@code verify: }; empty if there is nothing to show. */
     static String words(Verification verification) {
         return switch (verification) {
             case NotYet() -> "";
@@ -69,12 +70,12 @@ public record ProgressSnapshot(String rollback, String overall, List<SlotLine> s
         };
     }
 
-    /** The line after those words; empty when there is none. */
+    /** Returns the line that follows the verification line; empty if there is none. */
     static String end(Verification verification) {
         return verification instanceof Converged(_, String end) ? end : "";
     }
 
-    /** The words after {@code estimate: }. */
+    /** Returns the text after {@code estimate: }. */
     static String words(Duration left) {
         return "about " + GoDuration.print(Duration.ofSeconds(left.toSeconds())) + " left";
     }

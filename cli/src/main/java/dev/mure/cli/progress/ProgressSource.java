@@ -4,22 +4,22 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.v1.ServiceProgress;
 import java.time.Duration;
 
-/** Where news of a service comes from. */
+/** Supplies progress updates for a service. */
 public interface ProgressSource extends AutoCloseable {
 
-    /** What happened. */
+    /** A result of polling the source. */
     sealed interface Event {}
 
-    /** The service changed, or is told for the first time. */
+    /** The service changed, or this is its initial state. */
     record Changed(ServiceProgress progress) implements Event {}
 
-    /** The service is gone. The last event. */
+    /** The service was removed. This is the last event. */
     record Removed() implements Event {}
 
-    /** No more can be learnt. The last event. */
+    /** No further updates can be received. This is the last event. */
     record Failed(CommandException failure) implements Event {}
 
-    /** Nothing happened in the time given. */
+    /** No event arrived within the timeout. */
     record Nothing() implements Event {}
 
     /** Waits for the next event. */

@@ -12,14 +12,14 @@ public final class RedrawnLines {
     private List<String> drawn = List.of();
 
     /**
-     * @param columns width of the terminal; lines are cut to it, because a line that wraps can't be redrawn
+     * @param columns the terminal width; lines are truncated to it, because a wrapped line cannot be redrawn
      */
     public RedrawnLines(PrintStream out, int columns) {
         this.out = out;
         this.columns = columns;
     }
 
-    /** Shows these instead of the last ones. */
+    /** Replaces the previously drawn lines. */
     public void show(List<String> wanted) {
         List<String> lines = wanted.stream().map(this::cut).toList();
         if (lines.equals(drawn)) {

@@ -3,7 +3,7 @@ package dev.mure.cli.progress;
 import dev.mure.cli.process.CommandException;
 import java.util.List;
 
-/** What was followed did not come to the end that was asked for. */
+/** Thrown when a followed service stops short of the requested outcome. */
 public final class RolloutStoppedErrors extends CommandException {
     private final List<String> details;
 
@@ -12,7 +12,7 @@ public final class RolloutStoppedErrors extends CommandException {
         this.details = verdict.details();
     }
 
-    /** Lines to print after the message; may be empty. */
+    /** Returns the lines to print after the message; may be empty. */
     public List<String> details() {
         return details;
     }

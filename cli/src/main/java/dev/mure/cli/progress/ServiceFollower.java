@@ -5,9 +5,9 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
 import java.time.Duration;
 
-/** Follows a service until it is as asked, showing how it goes. */
+/** Follows a service until it converges, and displays its progress. */
 public final class ServiceFollower {
-    /** How often to look at the clock: seconds that count down are seen to the fifth of a second. */
+    /** Interval between refreshes, so that countdowns are accurate to a fifth of a second. */
     private static final Duration TICK = Duration.ofMillis(200);
 
     private final ProgressSource source;
@@ -23,9 +23,10 @@ public final class ServiceFollower {
     }
 
     /**
-     * Returns when the service is as asked.
+     * Blocks until the service has converged.
      *
-     * @throws CommandException when it will not be: the rollout stopped, the service is gone, no manager can be reached
+     * @throws CommandException if the service will not converge: the rollout stopped, the service was removed, or no
+     *     manager is reachable
      */
     public void follow() {
         while (true) {
@@ -34,7 +35,7 @@ public final class ServiceFollower {
                 case ProgressSource.Removed() -> throw new CommandException(ExitCode.FAILURE, "the service was removed");
                 case ProgressSource.Failed(var failure) -> throw failure;
                 case ProgressSource.Nothing() -> {
-                    // Only time went on.
+                    // No update, but timers and countdowns still advance.
                 }
             }
             long now = time.nanoTime();
@@ -44,7 +45,7 @@ public final class ServiceFollower {
             }
             switch (convergence.verdict(now)) {
                 case ConvergenceResult.Pending() -> {
-                    // Look again.
+                    // Keep polling.
                 }
                 case ConvergenceResult.Done() -> {
                     return;

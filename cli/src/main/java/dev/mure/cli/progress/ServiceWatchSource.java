@@ -18,15 +18,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * News from a manager's stream. When the stream breaks, the next manager is asked for one, from a state that is not older than
- * the last that was seen: a killed leader is not noticed. A thread of its own reads.
+ * Reads progress updates from a manager's watch stream on a dedicated thread. When the stream breaks, reconnects to the
+ * next manager and requests a state at least as new as the last one seen, so that the loss of a leader is transparent.
  */
 public final class ServiceWatchSource implements ProgressSource {
-    /** A stream that is silent for longer is opened anew; the first message of a stream comes at once. */
+    /** A stream that is idle for longer than this is reopened. A new stream sends its first message immediately. */
     private static final Duration SILENCE = Duration.ofSeconds(15);
-    /** While managers answer but have no leader, there is hope for that long. */
+    /** Maximum time to retry while managers are reachable but have no leader. */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    /** Where nobody listens any more, a manager may just be restarted. */
+    /** Maximum time to retry while no manager accepts connections; allows for a manager restart. */
     private static final Duration RESTART = Duration.ofSeconds(3);
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
@@ -41,10 +41,10 @@ public final class ServiceWatchSource implements ProgressSource {
     private long minIndex;
 
     /**
-     * Begins to watch.
+     * Starts watching.
      *
-     * @param service id of the service
-     * @param minIndex state index of the write whose effect is watched
+     * @param service the service id
+     * @param minIndex the state index of the write whose effect is watched
      */
     public ServiceWatchSource(ControlClient client, String service, long minIndex, TimeSource time) {
         this.client = client;
@@ -111,7 +111,7 @@ public final class ServiceWatchSource implements ProgressSource {
         }
     }
 
-    /** Reads one stream; returns the last event, or null when another stream may tell more. */
+    /** Reads one stream. Returns the terminal event, or null if the caller should open another stream. */
     private @Nullable Event readStream(int tries) throws StreamBroke, InterruptedException {
         boolean hadMessages = false;
         WatchServiceRequest request =
@@ -121,7 +121,8 @@ public final class ServiceWatchSource implements ProgressSource {
             while (true) {
                 ServiceProgress progress = stream.next(SILENCE);
                 if (progress == null) {
-                    // Ended well: the service is gone, or this manager goes. Asking again tells which.
+                    // A clean end: either the service was removed or this manager is shutting down. The retry reveals
+                    // which.
                     throw new StreamBroke("the stream ended", hadMessages, false);
                 }
                 hadMessages = true;

@@ -12,21 +12,24 @@ import dev.mure.v1.TaskView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What there is to see of each slot of a service: the task that stands for it, as far as it runs what is wanted. */
+/**
+ * Derives the progress of each slot of a service from the slot's current task, provided that the task runs the desired
+ * revision.
+ */
 final class SlotLines {
     private SlotLines() {}
 
     /**
-     * The lines.
+     * Returns one line per slot.
      *
-     * @param slots how many the service has
+     * @param slots the service's number of slots
      */
     static List<SlotLine> of(ServiceProgress progress, int slots) {
         List<SlotLine> lines = new ArrayList<>();
         boolean global = isGlobal(progress);
         for (TaskView view : progress.getTasksList()) {
             Task task = view.getTask();
-            // A slot that goes away because of a smaller number of replicas has no line; nor one whose node has to come back first.
+            // Skip slots that are being removed by a scale-down, and slots of a global service whose node is down.
             if (lines.size() < slots && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE
                     && !(global && view.getLost())) {
                 String id = global ? node(task) : lines.size() + 1 + "/" + slots;
@@ -41,7 +44,7 @@ final class SlotLines {
         return lines;
     }
 
-    /** A global service's tasks are known by their nodes. */
+    /** Returns the short node id, which identifies a task of a global service. */
     private static String node(Task task) {
         return DockerText.shortId(task.getOnlyNodeId().isEmpty() ? task.getNodeId() : task.getOnlyNodeId());
     }
@@ -61,7 +64,10 @@ final class SlotLines {
                 : SlotLine.blank(id);
     }
 
-    /** How far on the way to running; 0 for a task that ended. Docker's numbers, in which 2 is a state of the past. */
+    /**
+     * Returns the progress towards RUNNING; 0 for a terminal state. These are Docker's numbers, in which 2 is an
+     * obsolete state.
+     */
     private static int position(TaskState state) {
         return switch (state) {
             case TASK_STATE_NEW -> 1;
@@ -77,15 +83,15 @@ final class SlotLines {
         };
     }
 
-    /** Whether a task runs what is wanted and is meant to live. */
+    /** True if the task is up to date, is not lost, and has a desired state of at most RUNNING. */
     static boolean counts(TaskView view) {
         return view.getUpToDate() && !view.getLost()
                 && view.getTask().getDesired().getState().getNumber() <= TaskState.TASK_STATE_RUNNING_VALUE;
     }
 
     /**
-     * How many slots there are to wait for. What is bound to a node that is down goes on when that is back, and nobody can say when
-     * that will be.
+     * Returns the number of slots to wait for. Excludes slots bound to a node that is down, because they make no
+     * progress until the node returns, which may take indefinitely.
      */
     static int slots(ServiceProgress progress) {
         ServiceSpec spec = progress.getService().getSpec();
@@ -101,7 +107,7 @@ final class SlotLines {
         return slots;
     }
 
-    /** How many tasks are as the service asks: they run, or have done what they are there for. Of a job only the latter counts. */
+    /** Returns the number of tasks that are running or have completed. For a job, only completed tasks count. */
     static int asAsked(ServiceProgress progress) {
         if (isJob(progress)) {
             return completed(progress);
@@ -115,7 +121,7 @@ final class SlotLines {
         return running + completed(progress);
     }
 
-    /** How many tasks have done what they are there for. */
+    /** Returns the number of tasks that have completed. */
     static int completed(ServiceProgress progress) {
         int completed = 0;
         for (TaskView view : progress.getTasksList()) {
@@ -124,7 +130,7 @@ final class SlotLines {
         return completed;
     }
 
-    /** How many slots nothing will start again although their tasks failed. */
+    /** Returns the number of slots whose task failed and will not be restarted. */
     static int givenUp(ServiceProgress progress) {
         RestartPolicy policy = progress.getService().getSpec().getTask().getRestart();
         if (policy.getCondition() != RestartPolicy.Condition.NONE && policy.getMaxAttempts() == 0) {
@@ -137,7 +143,7 @@ final class SlotLines {
         return givenUp;
     }
 
-    /** An end with exit code 0 is what is asked of a task that its restart policy does not start again then. */
+    /** True if the task exited with code 0 and its restart policy does not restart it in that case. */
     private static boolean isCompleted(ServiceProgress progress, TaskView view) {
         return isOver(view) && view.getTask().getStatus().getState() == TaskState.TASK_STATE_COMPLETE
                 && switch (progress.getService().getSpec().getTask().getRestart().getCondition()) {
@@ -146,7 +152,7 @@ final class SlotLines {
                 };
     }
 
-    /** Whether the slot's last task of what is wanted ended and none follows it. */
+    /** True if the slot's latest up-to-date task has terminated and has no successor. */
     private static boolean isOver(TaskView view) {
         Task task = view.getTask();
         return view.getUpToDate() && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN
@@ -160,7 +166,6 @@ final class SlotLines {
         };
     }
 
-    /** Whether its tasks are there to end. */
     static boolean isJob(ServiceProgress progress) {
         ServiceSpec spec = progress.getService().getSpec();
         return spec.hasReplicatedJob() || spec.hasGlobalJob();

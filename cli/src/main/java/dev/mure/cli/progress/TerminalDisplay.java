@@ -5,7 +5,7 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** For terminals: the same lines are redrawn in place. */
+/** Displays progress on a terminal by redrawing the same lines in place. */
 public final class TerminalDisplay implements ProgressDisplay {
     private static final int STATE_WIDTH = 9;
     private static final int LONGEST_BAR = 50;
@@ -15,7 +15,7 @@ public final class TerminalDisplay implements ProgressDisplay {
     private final int columns;
 
     /**
-     * @param columns width of the terminal; lines are cut to it, because a line that wraps can't be redrawn
+     * @param columns the terminal width; lines are truncated to it, because a wrapped line cannot be redrawn
      */
     public TerminalDisplay(PrintStream out, int columns) {
         this.screen = new RedrawnLines(out, columns);

@@ -7,10 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager's line about what a rollout waits for, in which time may count down: {@code delay: 8s left until the next slot},
- * {@code canary: promoted in 25s}.
+ * A manager's message about what a rollout is waiting for. It may contain a countdown:
+ * {@code delay: 8s left until the next slot}, {@code canary: promoted in 25s}.
  *
- * @param words of the line
+ * @param tokens the message, split at spaces
  */
 record WaitReason(List<String> words) {
     private static final String PUNCTUATION = ",.;:)";
@@ -31,12 +31,12 @@ record WaitReason(List<String> words) {
         return new WaitReason(words);
     }
 
-    /** The line without the time that counts down: what stays the same while nothing but time goes on. */
+    /** Returns the message without its countdown, which identifies the reason while only time passes. */
     String subject() {
         return with(null);
     }
 
-    /** The line a while after it was told. */
+    /** Returns the message with its countdown reduced by the elapsed time. */
     String after(Duration elapsed) {
         return with(elapsed);
     }
@@ -49,7 +49,7 @@ record WaitReason(List<String> words) {
         return text.toString();
     }
 
-    /** Whether a word is a time before {@code left} or after {@code in}. */
+    /** True if the token is a duration that precedes {@code left} or follows {@code in}. */
     private boolean countsDown(int position) {
         boolean before = position + 1 < words.size() && bare(words.get(position + 1)).equals("left");
         boolean after = position > 0 && words.get(position - 1).equals("in");

@@ -6,17 +6,19 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a rollout waits for. Slots wait for something all the time; only what lasts is worth a line. */
+/**
+ * Tracks the reasons why a rollout is waiting. Slots wait briefly all the time, so only reasons that persist are shown.
+ */
 final class WaitReasonTracker {
     private static final Duration WORTH_TELLING = Duration.ofSeconds(2);
     private static final int MAX_LINES = 5;
 
     private List<WaitReason> reasons = List.of();
     private long newestNanos;
-    /** Since when each is known, by its subject. */
+    /** Time at which each reason was first seen, keyed by its message without the countdown. */
     private Map<String, Long> sinceNanos = Map.of();
 
-    /** Takes in a manager's lines, in place of those before. */
+    /** Replaces the current reasons with those from a manager's latest update. */
     void observe(List<String> lines, long nowNanos) {
         List<WaitReason> next = new ArrayList<>();
         Map<String, Long> since = new HashMap<>();
@@ -30,7 +32,10 @@ final class WaitReasonTracker {
         newestNanos = nowNanos;
     }
 
-    /** What has lasted, with the time in it run down; the last line says how many more there are. */
+    /**
+     * Returns the reasons that have persisted, with updated countdowns. If there are too many, the last line gives the
+     * number omitted.
+     */
     List<String> lines(long nowNanos) {
         List<String> lines = new ArrayList<>();
         for (WaitReason reason : reasons) {

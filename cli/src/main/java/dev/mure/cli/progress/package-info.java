@@ -1,6 +1,6 @@
 /**
- * Following a service until it is as asked: {@link Convergence} decides from what managers send, {@link ProgressDisplay}s show
- * it, {@link ServiceFollower} joins them.
+ * Follows a service until it converges. {@link Convergence} evaluates the managers' updates, a {@link ProgressDisplay}
+ * shows the progress, and {@link ServiceFollower} connects the two.
  */
 @NullMarked
 package dev.mure.cli.progress;

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure exec}: a command in a running task, on whatever node it is. */
+/** {@code mure exec}: runs a command in a running task on any node. */
 public final class ExecCommand implements Command {
     private static final int PART_BYTES = 1 << 14;
 
@@ -97,7 +97,7 @@ public final class ExecCommand implements Command {
                         return ExitCode.ofProgram(output.getExitCode());
                     }
                     default -> {
-                        // Of a newer manager.
+                        // Ignore output kinds from a newer manager.
                     }
                 }
             }
@@ -120,7 +120,7 @@ public final class ExecCommand implements Command {
                 send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(part, 0, count)).build());
             }
         } catch (IOException e) {
-            // As good as its end.
+            // Treat a read error as the end of the input.
         }
         send(stream, TaskInput.newBuilder().setEnd(true).build());
     }
@@ -129,7 +129,7 @@ public final class ExecCommand implements Command {
         try {
             stream.send(ExecRequest.newBuilder().setInput(input).build());
         } catch (IOException e) {
-            // Whoever reads the stream finds out why.
+            // The thread that reads the stream reports the failure.
         }
     }
 }

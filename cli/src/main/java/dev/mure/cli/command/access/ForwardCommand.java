@@ -23,7 +23,7 @@ import java.net.Socket;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure forward}: a port of a task, as if it were on this machine. */
+/** {@code mure forward}: forwards a local port to a port of a task. */
 public final class ForwardCommand implements Command {
     private static final int MAX_PORT = 65_535;
     private static final int PART_BYTES = 1 << 15;
@@ -52,7 +52,7 @@ public final class ForwardCommand implements Command {
         ForwardRequest first = ForwardRequest.newBuilder()
                 .setStart(StartForward.newBuilder().setTarget(arguments.getFirst()).setPort(port))
                 .build();
-        // Else a wrong name or port would be told only to whoever connects.
+        // Connect once up front; otherwise a wrong name or port would surface only when a client connects.
         connect(invocation.client(), first).close();
         try (ServerSocket server = new ServerSocket()) {
             server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), local));
@@ -77,7 +77,7 @@ public final class ForwardCommand implements Command {
         return port;
     }
 
-    /** Answered once the task has taken the connection. */
+    /** Blocks until the first response, which arrives once the task has accepted the connection. */
     private static DuplexStream<TaskOutput> connect(ControlClient client, ForwardRequest first) {
         DuplexStream<TaskOutput> stream = client.streams().forward(first);
         try {
@@ -108,7 +108,7 @@ public final class ForwardCommand implements Command {
         } catch (CommandException e) {
             invocation.err().append("mure: ").append(e.getMessage()).append('\n').flush();
         } catch (IOException e) {
-            // One end has closed the connection, and so does the other now.
+            // One side has closed the connection, which closes the other side too.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

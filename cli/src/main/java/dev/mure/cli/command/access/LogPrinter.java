@@ -12,7 +12,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Prints what tasks wrote as Docker does, each line behind the name of its task. */
+/** Prints task logs as Docker does, with each line prefixed by the name of its task. */
 final class LogPrinter {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSSSS'Z'").withZone(ZoneOffset.UTC);
@@ -21,10 +21,10 @@ final class LogPrinter {
     private final CliEnvironment environment;
     private final Style style;
     private final Map<String, String> prefixes = new HashMap<>();
-    /** On standard output and on standard error: the task whose line has not come to its end. */
+    /** The id of the task whose last line is unterminated, for stdout (false) and stderr (true). */
     private final Map<Boolean, String> open = new HashMap<>();
 
-    /** What the flags say. */
+    /** The output options from the flags. */
     record Style(boolean raw, boolean timestamps, boolean details, boolean taskIds, boolean wholeIds, boolean names) {}
 
     LogPrinter(CliEnvironment environment, Style style) {
@@ -32,7 +32,7 @@ final class LogPrinter {
         this.style = style;
     }
 
-    /** Who will write. */
+    /** Registers a task before its lines are printed. */
     void know(LogSource source) {
         prefixes.put(source.getTaskId(), style.raw ? "" : prefix(source));
     }
@@ -74,7 +74,7 @@ final class LogPrinter {
         }
     }
 
-    /** Something else comes next, or nothing. */
+    /** Terminates any open line, before other output or at the end. */
     void endLine() {
         if (!style.raw) {
             endLine(false);

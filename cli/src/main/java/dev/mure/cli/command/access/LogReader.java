@@ -13,7 +13,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Reads logs through whichever manager answers. Where one was lost the next goes on, without a gap and without a line twice. */
+/**
+ * Reads logs through any available manager. If the manager is lost, resumes at the next one without gaps or duplicate
+ * lines.
+ */
 final class LogReader {
     private final ControlClient client;
     private final TimeSource time;
@@ -26,7 +29,7 @@ final class LogReader {
         this.request = request;
     }
 
-    /** Takes all that comes, until there is no more. */
+    /** Delivers every response to the consumer until the stream ends. */
     void read(Consumer<ReadLogsResponse> taker) {
         new ResumedStream(client, time).read(tries -> client.streams().readLogs(next(), tries), answer -> {
             taker.accept(answer);

@@ -11,7 +11,7 @@ import dev.mure.v1.ReadLogsResponse;
 import java.time.Instant;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure service logs} and {@code mure stack logs}: what tasks wrote, on whatever nodes. */
+/** {@code mure service logs} and {@code mure stack logs}: prints the output of tasks on all nodes. */
 public final class ServiceLogs implements Command {
     private static final String MORE =
             "Lines of all nodes come in the order of time. A node that can't be reached is named, and the others go on."
@@ -23,12 +23,12 @@ public final class ServiceLogs implements Command {
         this.ofStack = ofStack;
     }
 
-    /** Of one service, or one of its tasks. */
+    /** Creates the command for one service or one of its tasks. */
     public static ServiceLogs ofService() {
         return new ServiceLogs(false);
     }
 
-    /** Of all services of a stack. */
+    /** Creates the command for all services of a stack. */
     public static ServiceLogs ofStack() {
         return new ServiceLogs(true);
     }
@@ -78,7 +78,7 @@ public final class ServiceLogs implements Command {
     private static LogRange range(Flags flags, Instant now) {
         LogRange.Builder range = LogRange.newBuilder().setFollow(flags.isSet("--follow"));
         String tail = flags.value("--tail");
-        // Docker takes a negative number for all.
+        // Docker treats a negative number as "all".
         if (tail != null && !tail.equals("all") && !tail.startsWith("-")) {
             range.setTail(flags.count("--tail", Integer.MAX_VALUE));
         }
@@ -102,7 +102,7 @@ public final class ServiceLogs implements Command {
                 invocation.err().append("mure: ").append(answer.getTrouble()).append('\n').flush();
             }
             case KIND_NOT_SET -> {
-                // Of a newer manager.
+                // Ignore response kinds from a newer manager.
             }
         }
     }

@@ -1,4 +1,4 @@
-/** Commands that look into running tasks. */
+/** Commands that access running tasks: exec, port forwarding and logs. */
 @NullMarked
 package dev.mure.cli.command.access;
 

@@ -16,7 +16,7 @@ public final class CompletionCommand implements Command {
     private final Supplier<CommandLine> allCommands;
 
     /**
-     * @param allCommands makes the model of everything that can be completed
+     * @param allCommands builds the model of all commands to complete
      */
     public CompletionCommand(Supplier<CommandLine> allCommands) {
         this.allCommands = allCommands;

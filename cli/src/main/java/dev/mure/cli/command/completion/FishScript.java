@@ -5,7 +5,9 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Completion for fish, which has a line for each word that may come next. Picocli writes none. */
+/**
+ * Generates the fish completion script, which has one line per possible next token. Picocli has no generator for fish.
+ */
 final class FishScript {
 
     private final String program;
@@ -22,7 +24,9 @@ final class FishScript {
         return all.script.toString();
     }
 
-    /** @param path the words that lead to the command */
+    /**
+     * @param path the command names that lead to this command
+     */
     private void add(CommandLine command, List<String> path) {
         List<String> next = List.copyOf(command.getSubcommands().keySet());
         String here = condition(path, next);

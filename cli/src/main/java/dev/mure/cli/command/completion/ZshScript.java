@@ -8,7 +8,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Completion for zsh: a function for each command. It may be sourced, or lie in a directory of {@code $fpath}. */
+/**
+ * Generates the zsh completion script, with one function per command. The script can be sourced, or installed in a
+ * directory of {@code $fpath}.
+ */
 final class ZshScript {
 
     private final StringBuilder script = new StringBuilder();
@@ -20,7 +23,8 @@ final class ZshScript {
         String function = "_" + program;
         all.script.append("#compdef ").append(program).append('\n');
         all.add(function, root);
-        // Zsh calls the whole file when it is in a directory, and then wants an answer.
+        // When autoloaded from $fpath, the whole file is called as the completion function and must complete
+        // immediately.
         all.script.append("""
                 if [[ $funcstack[1] == %1$s ]]; then
                   %1$s "$@"
@@ -65,7 +69,7 @@ final class ZshScript {
 
     private void arguments(CommandSpec command, List<String> words) {
         List<String> lines = new ArrayList<>();
-        // What follows the first word of some commands is another program's.
+        // In some commands, everything after the first positional argument belongs to another program.
         lines.add("  _arguments -s -S" + (command.parser().stopAtPositional() ? " -A '-*'" : "")
                 + (command.subcommands().isEmpty() ? "" : " -C"));
         for (OptionSpec option : command.options()) {

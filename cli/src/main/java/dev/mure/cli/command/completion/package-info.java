@@ -1,4 +1,4 @@
-/** {@code mure completion}: scripts for shells. */
+/** {@code mure completion}: shell completion scripts. */
 @NullMarked
 package dev.mure.cli.command.completion;
 

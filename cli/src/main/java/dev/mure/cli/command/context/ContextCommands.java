@@ -5,7 +5,7 @@ import dev.mure.cli.command.CommandGroup;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code context}. */
+/** The {@code mure context} command group. */
 public final class ContextCommands implements CommandGroup {
     @Override
     public String description() {

@@ -44,7 +44,7 @@ final class ContextCreate implements Command {
         String description = flags.value("--description");
         ClusterContext context =
                 new ClusterContext(name, description == null ? "" : description, hosts, credentials(flags));
-        // Says what is wrong with an address before anything is kept.
+        // Validate the addresses before storing anything.
         Endpoints.of(context);
         ContextStore.of(invocation.environment()).create(context);
         invocation.out().append(name).append('\n');

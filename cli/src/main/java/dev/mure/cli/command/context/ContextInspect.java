@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure context inspect}: everything but the private key. */
+/** {@code mure context inspect}: shows everything except the private key. */
 final class ContextInspect implements Command {
     @Override
     public CommandSpec spec() {

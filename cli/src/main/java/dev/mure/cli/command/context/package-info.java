@@ -1,4 +1,4 @@
-/** The noun {@code context}: named ways to clusters, in Docker's words. */
+/** The {@code mure context} commands: named connection settings for clusters, with Docker's terminology. */
 @NullMarked
 package dev.mure.cli.command.context;
 

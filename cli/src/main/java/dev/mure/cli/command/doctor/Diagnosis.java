@@ -1,9 +1,9 @@
 package dev.mure.cli.command.doctor;
 
 /**
- * What a look at one thing showed.
+ * The result of one check.
  *
- * @param cure what to do; empty if it is well
+ * @param remedy the action that fixes the problem; empty if the check passed
  */
 record Diagnosis(String subject, String words, String cure) {
 

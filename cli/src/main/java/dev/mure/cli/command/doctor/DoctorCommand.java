@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure doctor}: what a machine lacks to be a good node, before it is one or after. */
+/** {@code mure doctor}: checks whether a host meets the requirements of a node, before or after it joins a cluster. */
 public final class DoctorCommand implements Command {
     private static final int GRPC_PORT = 7370;
     private static final int RAFT_PORT = 7371;
@@ -51,7 +51,7 @@ public final class DoctorCommand implements Command {
         return findings.stream().allMatch(Diagnosis::isWell) ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    /** Those of the cluster, if this machine is in one. */
+    /** Returns the cluster's nodes; empty if this host is not in a cluster. */
     private static List<NodeView> nodes(Invocation invocation) {
         try {
             return invocation.client()

@@ -21,9 +21,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The machine on which the command runs.
+ * Checks the host on which the command runs.
  *
- * @param root of its files
+ * @param root the root of the host's file system
  */
 record HostSystem(Path root) {
     private static final Pattern VERSION = Pattern.compile("\"Version\" *: *\"([^\"]+)\"");
@@ -42,7 +42,7 @@ record HostSystem(Path root) {
                         "install Mure on a machine with Linux");
     }
 
-    /** The engine is asked for its version as any client does. */
+    /** Checks the container engine by requesting its version, as any client does. */
     Diagnosis engine(Path socket) {
         Path file = inRoot(socket);
         if (!Files.exists(file)) {
@@ -73,7 +73,7 @@ record HostSystem(Path root) {
         }
     }
 
-    /** A newer engine is a note and not a fault: it most likely works. */
+    /** Reports an engine newer than the tested ones as a note, not as a problem, because it most likely works. */
     static Diagnosis engineVersion(String version, Path socket) {
         Matcher major = MAJOR.matcher(version);
         boolean untested = major.lookingAt() && Integer.parseInt(major.group(1)) > NEWEST_TESTED_ENGINE;
@@ -82,7 +82,7 @@ record HostSystem(Path root) {
                 : ""));
     }
 
-    /** Without them the kernel can't hold a task to its limits. */
+    /** Checks for the cgroup controllers that the kernel needs to enforce the resource limits of tasks. */
     Diagnosis limits() {
         Path groups = inRoot(Path.of("/sys/fs/cgroup"));
         List<String> missing = new ArrayList<>();
@@ -117,7 +117,7 @@ record HostSystem(Path root) {
                 : new Diagnosis("disk", words, "make room: a manager ends when its disk is full");
     }
 
-    /** Certificates are good from one time to another. */
+    /** Checks that the clock is synchronized, because certificates are valid only for a period of time. */
     Diagnosis clock() {
         try {
             Process asked = new ProcessBuilder("timedatectl", "show", "--property=NTPSynchronized", "--value")
@@ -133,7 +133,11 @@ record HostSystem(Path root) {
         }
     }
 
-    /** @param use who listens there */
+    /**
+     * Checks that a port is free, unless this host is already a node.
+     *
+     * @param purpose a description of the port's listener
+     */
     static Diagnosis port(int port, String use, boolean isNode) {
         try (ServerSocket socket = new ServerSocket()) {
             socket.bind(new InetSocketAddress(port));
@@ -158,7 +162,7 @@ record HostSystem(Path root) {
                 }
             }
         } catch (UnknownHostException e) {
-            // As said above.
+            // Already the initial value of the reason.
         }
         return new Diagnosis(what, "can't be reached at " + address + " (" + why + ")",
                 "start it, or let TCP port " + address.port() + " through the firewalls in between");

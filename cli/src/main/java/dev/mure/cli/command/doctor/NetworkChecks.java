@@ -6,12 +6,16 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** What agents need to give services networks. */
+/** Checks the tools and kernel features that agents need for service networks. */
 final class NetworkChecks {
 
     private NetworkChecks() {}
 
-    /** @param root of the machine's files */
+    /**
+     * Checks the host.
+     *
+     * @param root the root of the host's file system
+     */
     static Diagnosis look(Path root) {
         NetworkTools machine = new NetworkTools(root);
         boolean kernelHasIt = machine.kernelHasWireGuard();

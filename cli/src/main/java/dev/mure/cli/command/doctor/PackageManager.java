@@ -7,13 +7,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** How a machine gets programs: by {@code apt}, unless only {@code dnf} is there, for which some packages have other names. */
+/**
+ * Builds install commands for the host: {@code apt}, unless only {@code dnf} is present, for which some packages have
+ * different names.
+ */
 record PackageManager(Path root) {
 
     private static final Map<String, String> OF_FEDORA =
             Map.of("iproute2", "iproute", "conntrack", "conntrack-tools", "docker.io", "moby-engine");
 
-    /** The command for packages, by their names in Debian. */
+    /** Returns the command that installs the packages, given by their Debian names. */
     String install(Collection<String> packages) {
         boolean fedora = !Files.exists(root.resolve("usr/bin/apt")) && Files.exists(root.resolve("usr/bin/dnf"));
         return (fedora ? "dnf install " : "apt install ") + packages.stream()

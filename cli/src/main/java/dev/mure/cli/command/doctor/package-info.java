@@ -1,4 +1,4 @@
-/** Whether a machine is fit to be a node. */
+/** {@code mure doctor}: checks that a host meets the requirements of a node. */
 @NullMarked
 package dev.mure.cli.command.doctor;
 

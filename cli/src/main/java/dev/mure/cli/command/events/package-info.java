@@ -1,4 +1,4 @@
-/** What happened in the cluster. */
+/** {@code mure events}: streams cluster events. */
 @NullMarked
 package dev.mure.cli.command.events;
 

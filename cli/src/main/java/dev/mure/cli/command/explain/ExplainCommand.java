@@ -14,9 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure explain}: as much as fits on a screen. */
+/** {@code mure explain}: prints the causes of problems, limited to what fits on one screen. */
 public final class ExplainCommand implements Command {
-    /** With more troubles than that each is told in short. */
+    /** Maximum number of problems to print in full; with more, each is summarized. */
     private static final int MOST_WHOLE = 3;
     private static final int MOST = 8;
 

@@ -1,4 +1,4 @@
-/** What is not as wanted, in the managers' words. */
+/** {@code mure explain}: prints the managers' explanations of why the actual state differs from the desired state. */
 @NullMarked
 package dev.mure.cli.command.explain;
 

@@ -5,7 +5,7 @@ import dev.mure.cli.command.CommandGroup;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The nouns {@code secret} and {@code config}. */
+/** The {@code secret} and {@code config} command groups. */
 public record FileCommands(FileNoun noun) implements CommandGroup {
     @Override
     public String description() {

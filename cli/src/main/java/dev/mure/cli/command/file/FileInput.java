@@ -13,10 +13,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The two arguments of a command that takes a file's content, byte by byte: it may be no text at all.
+ * The two arguments of a command that reads the content of a secret or config. The content is read as bytes, because it
+ * may be binary.
  *
- * @param name of the secret or config
- * @param file {@code -} is standard input
+ * @param name the name of the secret or config
+ * @param file the file to read; {@code -} for standard input
  */
 record FileInput(String name, String file) {
 
@@ -51,7 +52,10 @@ record FileInput(String name, String file) {
         return content;
     }
 
-    /** Such as a password from echo. Keys and certificates have several lines, and need their last newline. */
+    /**
+     * True for content such as a password piped from echo. Keys and certificates have several lines and need their
+     * final newline.
+     */
     private static boolean isOneLineWithNewline(ByteString content) {
         return content.isValidUtf8() && content.toStringUtf8().indexOf('\n') == content.toStringUtf8().length() - 1;
     }

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure secret inspect}, which never tells what is in it, and {@code mure config inspect}, which does. */
+/** {@code mure secret inspect}, which never shows the content, and {@code mure config inspect}, which does. */
 record FileInspect(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
@@ -65,7 +65,7 @@ record FileInspect(FileNoun noun) implements Command {
         return errors.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    /** Docker's lines, which has tabs for configs and blanks for secrets. */
+    /** Formats the file like Docker, which aligns configs with tabs and secrets with spaces. */
     private String pretty(FileView file) {
         boolean secret = noun == FileNoun.SECRET;
         StringBuilder text = new StringBuilder();

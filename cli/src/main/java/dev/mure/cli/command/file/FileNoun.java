@@ -3,7 +3,7 @@ package dev.mure.cli.command.file;
 import dev.mure.docker.DockerText;
 import dev.mure.v1.FileKind;
 
-/** What tasks can be given as a file. */
+/** The kinds of object that tasks can mount as files: secrets and configs. */
 public enum FileNoun {
     SECRET("secret", FileKind.FILE_KIND_SECRET, 500 << 10),
     CONFIG("config", FileKind.FILE_KIND_CONFIG, 1_000 << 10);
@@ -22,7 +22,7 @@ public enum FileNoun {
         return word;
     }
 
-    /** As the help names an argument. */
+    /** Returns the argument placeholder shown in help. */
     String label() {
         return name();
     }
@@ -31,12 +31,12 @@ public enum FileNoun {
         return kind;
     }
 
-    /** The most that managers take. */
+    /** Returns the maximum content size that managers accept. */
     int maxBytes() {
         return maxBytes;
     }
 
-    /** At the beginning of a sentence. */
+    /** Returns the display name for the start of a sentence. */
     String capital() {
         return DockerText.capital(word);
     }

@@ -1,4 +1,4 @@
-/** The nouns {@code secret} and {@code config}. */
+/** The {@code secret} and {@code config} commands. */
 @NullMarked
 package dev.mure.cli.command.file;
 

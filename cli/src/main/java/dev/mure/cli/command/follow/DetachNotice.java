@@ -7,18 +7,19 @@ import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.BrokenPipeException;
 import java.util.function.Supplier;
 
-/** What the cluster goes on with when the command that shows it ends early. */
+/** Notifies the user that an operation continues in the cluster when the command that follows it exits early. */
 public final class DetachNotice {
     private DetachNotice() {}
 
     /**
-     * Shows something to its end. Whoever ends the command before hears that it goes on.
+     * Follows an operation to completion. If the command is interrupted first, prints that the operation continues in
+     * the background.
      *
-     * @param check the command that tells how far it is
+     * @param progressCommand the command with which the user can check progress
      */
     public static <T> T show(CliEnvironment environment, String check, Supplier<T> shown) {
         try {
-            // Warnings are of no use minutes later.
+            // Flush now: warnings are useless minutes later.
             environment.err().flush();
             environment.out().flush();
             try (InterruptHooks.Registration _ = environment.interrupts().before(() -> {

@@ -15,14 +15,14 @@ import dev.mure.cli.progress.TerminalDisplay;
 import dev.mure.cli.progress.ServiceWatchSource;
 import dev.mure.v1.UpdateServiceResponse;
 
-/** What a command does after the change is made, unless {@code --detach} is given: it shows how it goes until it is over. */
+/** Shows the progress of a service change until it completes, unless {@code --detach} is given. */
 public final class FollowOptions {
     private FollowOptions() {}
 
     /**
      * Follows a service whose spec was changed.
      *
-     * @param name as the user typed it
+     * @param name the service name as the user typed it
      */
     public static ExitCode of(Invocation invocation, String name, UpdateServiceResponse updated) {
         ConvergenceGoal goal = switch (updated.getEffect()) {
@@ -33,11 +33,11 @@ public final class FollowOptions {
     }
 
     /**
-     * Follows a service.
+     * Follows a service until it reaches the goal.
      *
-     * @param name as the user typed it
-     * @param index state index of the change
-     * @param goal what to wait for
+     * @param name the service name as the user typed it
+     * @param index the state index of the change
+     * @param goal the condition to wait for
      */
     public static ExitCode of(Invocation invocation, String name, String id, long index, ConvergenceGoal goal) {
         Flags flags = invocation.flags();
@@ -57,7 +57,7 @@ public final class FollowOptions {
     }
 
     private static ExitCode report(CliEnvironment environment, RolloutStoppedErrors e) {
-        // In Docker's words, without our name before them: scripts look for them.
+        // Docker's exact messages, without the "mure:" prefix, because scripts match them.
         environment.err().append(e.getMessage()).append('\n');
         for (String line : e.details()) {
             environment.err().append(line).append('\n');

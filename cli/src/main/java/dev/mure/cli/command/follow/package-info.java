@@ -1,4 +1,4 @@
-/** What commands do after they changed a service: follow it to its end, and tell how that was. */
+/** Follows a changed service until the change completes, and reports the outcome. */
 @NullMarked
 package dev.mure.cli.command.follow;
 

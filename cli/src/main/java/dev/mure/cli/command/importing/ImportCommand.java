@@ -57,7 +57,7 @@ public final class ImportCommand implements Command {
         return timeout;
     }
 
-    /** There is no default: {@code DOCKER_HOST} may well name Mure by now. */
+    /** Parses {@code --from}. There is no default, because {@code DOCKER_HOST} may already point to Mure. */
     private static Endpoint.UnixSocket engine(Flags flags) {
         String from = flags.value("--from");
         if (from == null) {

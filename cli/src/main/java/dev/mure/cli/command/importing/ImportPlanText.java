@@ -10,12 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A plan for people. */
+/** Formats an import plan as human-readable text. */
 final class ImportPlanText {
 
     private ImportPlanText() {}
 
-    /** A row for each service, then why several are in one step, then the notes. */
+    /** Returns a table with one row per service, followed by the reason for each multi-service step, and the notes. */
     static String of(SwarmInventory swarm, List<List<ServiceMove>> steps, List<String> notes) {
         Table table = new Table().row("STEP", "SERVICE", "TASKS", "NODES", "PORTS", "VOLUMES");
         List<String> lines = new ArrayList<>();
@@ -38,7 +38,7 @@ final class ImportPlanText {
                 + (lines.isEmpty() ? "" : "\n");
     }
 
-    /** The line above what happens in a step. */
+    /** Returns the heading printed above the progress of a step. */
     static String heading(int number, int steps, List<ServiceMove> moves) {
         return "step " + number + " of " + steps + ": "
                 + moves.stream().map(move -> move.service().name()).collect(Collectors.joining(", ")) + '\n';

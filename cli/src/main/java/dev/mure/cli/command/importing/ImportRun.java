@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
 
-/** One run of the command: the plan, and unless something is in the way, its steps. */
+/** One run of {@code mure import}: prints the plan and, unless it is blocked, executes its steps. */
 final class ImportRun {
 
     private static final String AGAIN =
@@ -39,7 +39,12 @@ final class ImportRun {
         this.onlyPlan = invocation.flags().isSet("--plan");
     }
 
-    /** @param wanted names of services or stacks; empty for all */
+    /**
+     * Moves services from the swarm to Mure. If a rollback of any of them was interrupted, only completes that
+     * rollback.
+     *
+     * @param requested names of services or stacks; empty for all
+     */
     ExitCode forth(List<String> wanted) {
         List<String> returning = ReverseImportPlan.unfinished(swarm, wanted);
         if (!returning.isEmpty()) {
@@ -61,7 +66,11 @@ final class ImportRun {
         return ExitCode.OK;
     }
 
-    /** @param wanted names of services or stacks; empty for all */
+    /**
+     * Moves services from Mure back to the swarm.
+     *
+     * @param requested names of services or stacks; empty for all
+     */
     ExitCode back(List<String> wanted) {
         ReverseImportPlan plan = new ReverseImportPlan(swarm, mure, wanted);
         present(plan.steps(), plan.findings());
@@ -71,7 +80,10 @@ final class ImportRun {
         return ExitCode.OK;
     }
 
-    /** Swarm gives out logins no more than secrets. The move needs none, since each node has its image; other nodes may, later. */
+    /**
+     * Collects the user's registry logins, because Swarm exposes neither logins nor secrets. The move itself needs
+     * none, since each node already has its image, but other nodes may need them later.
+     */
     private Map<String, RegistryLogin> logins(ImportPlan plan) {
         Map<String, RegistryLogin> logins = new HashMap<>();
         plan.steps().stream().flatMap(step -> step.services().stream()).map(TargetCluster::registryOf).distinct()
@@ -88,7 +100,7 @@ final class ImportRun {
         return logins;
     }
 
-    /** Ends the run if something is in the way. */
+    /** Prints the plan and its findings, and aborts the run if there are blockers. */
     private void present(List<List<ServiceMove>> steps, PlanFindings findings) {
         boolean forced = invocation.flags().isSet("--force");
         invocation.out().append(ImportPlanText.of(swarm, steps, findings.notes(forced))).flush();

@@ -33,13 +33,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The Docker Swarm that services come from, at the engine of one of its managers. */
+/** Client for the Docker Swarm that services are imported from, through the engine of one of its managers. */
 final class SourceSwarm {
 
-    /** Swarm takes up to half a minute to find a new leader. */
+    /** Maximum time to retry a request. Swarm takes up to half a minute to elect a new leader. */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration PAUSE = Duration.ofMillis(250);
-    /** How an engine words what passes: it has the status 500 for these and for much that does not. */
+    /**
+     * Matches the engine's messages for transient errors. The status does not identify them, because many permanent
+     * errors are also 500.
+     */
     private static final Pattern PASSING =
             Pattern.compile("out of sequence|leader|DeadlineExceeded|deadline exceeded|Unavailable");
     private static final int OK = 200;
@@ -52,14 +55,15 @@ final class SourceSwarm {
         this.time = time;
     }
 
-    /** All that a plan needs. */
+    /** Reads the inventory that a plan needs. */
     SwarmInventory read() {
         requireManager();
         List<UnreadableService> unreadable = new ArrayList<>();
         List<SwarmService> services =
                 list("/services", json -> service(json, unreadable)).stream().flatMap(Optional::stream).toList();
         Map<String, SwarmNetwork> networks = new HashMap<>();
-        // One by one: the list has the engine's own "host" in place of the one that services name.
+        // Fetch networks individually: the list contains the engine's local "host" network instead of the one that
+        // services reference.
         Stream.concat(unreadable.stream().flatMap(service -> service.networks().stream()),
                 services.stream().flatMap(service -> service.spec().getTask().getNetworksList().stream())
                         .map(NetworkAttachment::getTarget))
@@ -110,7 +114,7 @@ final class SourceSwarm {
                 .collect(Collectors.toMap(CreateFileRequest::getName, file -> file));
     }
 
-    /** The service as it is now. */
+    /** Fetches the current version of the service. */
     SwarmService current(SwarmService service) {
         return one("/services/" + encoded(service.id()), SwarmService::new);
     }
@@ -120,9 +124,10 @@ final class SourceSwarm {
     }
 
     /**
-     * Changes a service. It is read anew for each try, so a change whose answer was lost is not made twice.
+     * Updates a service. Each attempt reads the service again, so a change whose response was lost is not applied
+     * twice.
      *
-     * @param change gives the next spec, or none if the service is to stay as it is
+     * @param change returns the new spec, or empty to leave the service unchanged
      */
     void update(SwarmService service, Function<SwarmService, Optional<String>> change) {
         String _ = patiently(() -> {

@@ -22,17 +22,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
 /**
- * Carries out steps, in either direction. One side's tasks are seen to have ended before the other side may start any, and each part can be repeated.
+ * Executes import steps in either direction. One side may start tasks only after the other side's tasks are observed to
+ * have terminated. Every phase is idempotent.
  *
- * @param swarm as it was planned with
+ * @param swarm the inventory that the plan was built from
  */
 record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventory swarm, StepWaiter waiting) {
 
     /**
      * Moves the services of a step to Mure.
      *
-     * @param logins by registry
-     * @throws StepFailedException if they have to go back
+     * @param logins registry logins, by registry
+     * @throws StepFailedException if the services must be rolled back
      */
     void toMure(ImportStep step, Map<String, RegistryLogin> logins) {
         List<ServiceMove> moves = step.moves();
@@ -67,7 +68,7 @@ record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventor
         waiting.untilNo(() -> missing(step.moves(), Set.of(Progress.UP, Progress.GOOD)));
     }
 
-    /** As long as an update would, unless that is longer than the user waits. */
+    /** Monitors the new tasks for as long as an update would, but no longer than the user's timeout. */
     private void watch(List<ServiceMove> moves) {
         try {
             waiting.untilNo(() -> missing(moves, Set.of(Progress.GOOD)));
@@ -78,7 +79,10 @@ record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventor
         }
     }
 
-    /** The plan may be minutes old. */
+    /**
+     * Returns the spec that parks the service, or empty if it is already parked. Revalidates the service first, because
+     * the plan may be minutes old.
+     */
     private Optional<String> parking(ServiceMove move, SwarmService now) {
         if (now.isReturning()) {
             throw new StepFailedException(now.name() + ": somebody takes it back");
@@ -112,9 +116,9 @@ record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventor
                         : view.getMessage());
     }
 
-    /** Takes services back, however far they have come. */
+    /** Rolls services back to the swarm, from any phase of their import. */
     void toSwarm(List<ServiceMove> moves) {
-        // First, for Mure forgets where the data is together with the service.
+        // Record the nodes in the swarm first, because Mure deletes the data locations together with the service.
         moves.forEach(move -> source.update(move.service(),
                 now -> now.isParked() && !now.isReturning()
                         ? Optional.of(now.stopped(move.nodeIds(), true))
@@ -127,7 +131,7 @@ record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventor
             if (left.isEmpty() && !cleared.getAndSet(true)) {
                 destination.removeNetworks(swarm.overlaysOf(ServiceMove.services(moves)));
             }
-            // One that does not end keeps no other from answering again.
+            // A service whose tasks do not terminate must not keep the others from serving again.
             List<String> missing = new ArrayList<>(left.stream().map(StepExecutor::ending).toList());
             for (SwarmService service : ServiceMove.services(moves)) {
                 if (left.stream().noneMatch(view -> view.getArrival().getSwarmServiceId().equals(service.id()))) {

@@ -3,7 +3,7 @@ package dev.mure.cli.command.importing;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 
-/** A step does not get on, although both sides answer. The message says why. */
+/** Thrown when a step cannot make progress although both clusters are reachable. The message gives the reason. */
 final class StepFailedException extends CommandException {
 
     StepFailedException(String message) {

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Waits for one part of a step, and tells the user how far it is. */
+/** Waits for one phase of a step and reports progress to the user. */
 record StepWaiter(Duration limit, TimeSource time, PrintStream out) {
 
-    /** Short, since nobody answers clients during some of these waits. */
+    /** Kept short, because services are down during some of these waits. */
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final Duration SILENCE = Duration.ofSeconds(10);
 
@@ -23,11 +23,11 @@ record StepWaiter(Duration limit, TimeSource time, PrintStream out) {
         try {
             out.append("  ").append(line).append('\n').flush();
         } catch (BrokenPipeException | CommandException e) {
-            // That nobody reads it is no reason to leave services stopped.
+            // Losing the output is no reason to leave services stopped.
         }
     }
 
-    /** With the time on top that the tasks of these services may take to end. */
+    /** Returns a waiter whose timeout is extended by the longest stop grace period of these services. */
     StepWaiter forStopOf(List<ServiceMove> moves) {
         long grace = moves.stream()
                 .mapToLong(move -> move.service().spec().getTask().getContainer().getStopGracePeriod().getSeconds())
@@ -36,9 +36,9 @@ record StepWaiter(Duration limit, TimeSource time, PrintStream out) {
     }
 
     /**
-     * Returns when nothing is missing any more.
+     * Polls until the supplier returns no reason to keep waiting.
      *
-     * @throws StepFailedException if something still is at the limit
+     * @throws StepFailedException if a reason remains at the timeout
      */
     void untilNo(Supplier<Optional<String>> missing) {
         Deadline end = Deadline.in(limit, time::nanoTime);

@@ -52,12 +52,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The cluster that services go to. */
+/** Client for the Mure cluster that services are imported into. */
 final class TargetCluster {
 
     private final Invocation invocation;
     private final ControlClient client;
-    /** The newest state index that was read. */
+    /** The latest state index read. */
     private long index;
 
     TargetCluster(Invocation invocation) {
@@ -65,7 +65,7 @@ final class TargetCluster {
         this.client = invocation.client();
     }
 
-    /** All that a plan for that swarm needs. */
+    /** Reads the inventory that a plan for the given swarm needs. */
     MureInventory read(SwarmInventory swarm) {
         List<Node> nodes = client.call(ListNodesRequest.getDefaultInstance(), ListNodesResponse.getDefaultInstance())
                 .getNodesList().stream().map(NodeView::getNode).toList();
@@ -104,13 +104,13 @@ final class TargetCluster {
         return all.getImportsList().stream();
     }
 
-    /** What there is of them here, also what was removed and has not ended. */
+    /** Returns the imports of these services, including removed services whose tasks have not terminated yet. */
     List<ImportView> importsOf(List<ServiceMove> moves) {
         Set<String> ids = moves.stream().map(move -> move.service().id()).collect(Collectors.toSet());
         return imports().filter(view -> ids.contains(view.getArrival().getSwarmServiceId())).toList();
     }
 
-    /** Adds what the managers have against a plan to its findings. */
+    /** Dry-runs the plan on the managers and adds their rejections and warnings to its findings. */
     void tryOut(ImportPlan plan) {
         for (ImportStep step : plan.steps()) {
             PlanImportResponse tried = client.call(step.trial(plan.labels()), PlanImportResponse.getDefaultInstance());
@@ -124,9 +124,9 @@ final class TargetCluster {
     }
 
     /**
-     * Makes what a step needs, and its services, which are held.
+     * Creates the networks and configs of a step, and its services in the {@code HELD} phase.
      *
-     * @param logins by registry
+     * @param logins registry logins, by registry
      */
     void create(ImportStep step, Map<String, RegistryLogin> logins) {
         for (CreateNetworkRequest network : step.networks()) {
@@ -153,7 +153,7 @@ final class TargetCluster {
                 AdvanceImportResponse.getDefaultInstance());
     }
 
-    /** Volumes stay. */
+    /** Removes the services, but not their volumes. */
     void remove(List<ServiceMove> moves) {
         for (String id : idsOf(moves)) {
             client.call(RemoveServiceRequest.newBuilder().setRequest(request()).setService(id).build(),
@@ -165,7 +165,10 @@ final class TargetCluster {
         return importsOf(moves).stream().filter(view -> !view.getRemoved()).map(ImportView::getServiceId).toList();
     }
 
-    /** Removes those that an import made and nobody is in: an engine has a name for one network only, and Swarm needs it again. */
+    /**
+     * Removes the unused networks that an import created: network names are unique on an engine, and Swarm needs them
+     * again.
+     */
     void removeNetworks(List<SwarmNetwork> ofSwarm) {
         List<String> names = ofSwarm.stream().map(SwarmNetwork::name).toList();
         networks().filter(view -> view.getServicesCount() == 0)
@@ -180,7 +183,7 @@ final class TargetCluster {
             client.call(RemoveNetworkRequest.newBuilder().setRequest(request()).setNetwork(network.getId()).build(),
                     RemoveNetworkResponse.getDefaultInstance(), ControlClient.STOPPING);
         } catch (ControlException e) {
-            // No reason to keep services waiting that run nowhere.
+            // Only warn: services that currently run nowhere must not wait for this.
             invocation.warn(List.of(e.getMessage()));
         }
     }

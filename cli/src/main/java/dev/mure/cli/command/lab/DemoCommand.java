@@ -24,9 +24,9 @@ import java.util.Objects;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * {@code mure demo}: starts a lab, runs the script {@code demo.lab} in it, and leaves nothing behind.
+ * {@code mure demo}: starts a lab, runs the script {@code demo.lab} in it, and cleans up afterwards.
  *
- * @param program runs the commands that are shown
+ * @param dispatcher runs the commands of the script
  */
 public record DemoCommand(CommandDispatcher program) implements Command {
     private static final String SCRIPT = "demo.lab";
@@ -89,7 +89,10 @@ public record DemoCommand(CommandDispatcher program) implements Command {
         ScriptRun.run(LabScript.parse(SCRIPT, script), lab, program);
     }
 
-    /** Somebody who interrupts it wants no lab. After a failure it stays, to be looked at. */
+    /**
+     * Runs the script in a background lab. An interrupt stops the lab; after a failure it keeps running, so that it can
+     * be inspected.
+     */
     private void showAndKeep(LabDaemon.Setup setup, NamedLab lab, String script, InterruptHooks interrupts)
             throws IOException {
         LabStart.inBackground(setup, interrupts);

@@ -9,11 +9,15 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code lab}. */
+/** The {@code lab} command group. */
 public final class LabCommands implements CommandGroup {
     private final CommandDispatcher program;
 
-    /** @param program runs the commands of scripts */
+    /**
+     * Creates the group.
+     *
+     * @param dispatcher runs the commands of scripts
+     */
     public LabCommands(CommandDispatcher program) {
         this.program = program;
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure lab kill} and the other verbs that do something to a lab. */
+/** {@code mure lab kill} and the other commands that inject or clear faults. */
 record LabFault(FaultAction.Kind kind) implements Command {
     @Override
     public CommandSpec spec() {
@@ -18,7 +18,7 @@ record LabFault(FaultAction.Kind kind) implements Command {
                         : "Nodes are names such as m1 and a2, 'leader' or 'follower', with commas between. ")
                         + "Says what you should see; 'mure lab status' tells whether it is so.")
                 .build();
-        // -1h is no flag.
+        // An offset such as -1h must not be parsed as a flag.
         spec.parser().unmatchedOptionsArePositionalParams(kind == FaultAction.Kind.CLOCK);
         return spec;
     }

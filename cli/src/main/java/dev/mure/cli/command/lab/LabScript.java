@@ -21,15 +21,15 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A series of faults, looks and commands, with their times. */
+/** A timed sequence of faults, status checks and commands. */
 record LabScript(List<Step> steps) {
     private static final int MAX_PORT = 65_535;
-    /** Its time, if it has one, and the rest. */
+    /** Matches a line: an optional time, followed by the action. */
     private static final Pattern LINE = Pattern.compile("(?:(\\+?[0-9]\\S*)\\s*)?(.*)", Pattern.DOTALL);
-    /** A sentence is no words of a shell: it may have an apostrophe. */
+    /** Matches {@code say} before shell-style splitting, because its text may contain an apostrophe. */
     private static final Pattern SAY = Pattern.compile("say(?:\\s+|$)(.*)", Pattern.DOTALL);
 
-    /** What a line asks for. */
+    /** The action of one line. */
     sealed interface Action {
         record Inflict(List<String> fault) implements Action {}
 
@@ -39,17 +39,17 @@ record LabScript(List<Step> steps) {
 
         record BeginLoad(int port) implements Action {}
 
-        /** A command of {@code mure}, with what is piped into it and whether it is to fail. */
+        /** A {@code mure} command, with its piped input and whether it is expected to fail. */
         record Type(List<String> arguments, Optional<String> input, boolean fails) implements Action {}
     }
 
     /**
-     * One line.
+     * One line of the script.
      *
-     * @param place file and number, for errors
-     * @param at from the script's beginning; it is not done earlier
-     * @param delay from the end of the step before
-     * @param text as it was typed, without its time
+     * @param location the file and line number, for error messages
+     * @param notBefore the earliest start, measured from the start of the script
+     * @param delay the delay after the end of the previous step
+     * @param text the line as typed, without its time
      */
     record Step(String place, Duration at, Duration delay, String text, Action action) {}
 

@@ -16,9 +16,12 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure lab start}: keeps a lab itself, or starts another process of the command line that does. */
+/** {@code mure lab start}: runs the lab daemon, either in this process or in a new background process. */
 final class LabStart implements Command {
-    /** What makes that other process. It says this word or an error, and nothing after that. */
+    /**
+     * Hidden flag that makes the process the background daemon, which prints {@link #READY} or an error, and nothing
+     * after that.
+     */
     private static final String KEEPER = "--keeper";
     private static final String READY = "ready";
     static final int USUAL = 3;
@@ -47,7 +50,7 @@ final class LabStart implements Command {
         InterruptHooks interrupts = invocation.environment().interrupts();
         try {
             if (flags.isSet(KEEPER)) {
-                // If whoever waits for that has gone, to say it fails, and the lab ends.
+                // If the waiting parent has exited, this write fails, which stops the lab.
                 LabDaemon.keep(setup, interrupts,
                         _ -> invocation.out().append(READY + "\n").flush());
             } else if (flags.isSet("--foreground")) {
@@ -84,7 +87,10 @@ final class LabStart implements Command {
         });
     }
 
-    /** Returns when the lab is ready. Each of the keeper's waits has a deadline, so this one has too. */
+    /**
+     * Starts the daemon in the background and returns when the lab is ready. Needs no timeout, because each of the
+     * daemon's own waits has one.
+     */
     static void inBackground(LabDaemon.Setup setup, InterruptHooks interrupts) throws IOException {
         Process keeper = new ProcessBuilder("setsid", setup.distribution().launcher().toString(), "lab", "start",
                 KEEPER, "--name=" + setup.name(), "--managers=" + setup.managers(), "--agents=" + setup.agents())

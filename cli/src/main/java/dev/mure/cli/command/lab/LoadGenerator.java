@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Sends requests to a published port all the time, each on a connection of its own, and counts those that got no answer. */
+/** Continuously sends HTTP requests to a published port, each on a new connection, and counts those that fail. */
 final class LoadGenerator {
     private static final Duration PAUSE = Duration.ofMillis(10);
     private static final Duration USUAL_LIMIT = Duration.ofSeconds(30);
@@ -41,7 +41,11 @@ final class LoadGenerator {
         return begin(port, USUAL_LIMIT);
     }
 
-    /** @param limit for one request, until the end of its answer */
+    /**
+     * Starts sending requests.
+     *
+     * @param timeout the maximum time for one request, until the end of its response
+     */
     static LoadGenerator begin(int port, Duration limit) {
         LoadGenerator load = new LoadGenerator(port, limit);
         load.thread.start();
@@ -55,10 +59,13 @@ final class LoadGenerator {
         } while (!ended);
     }
 
-    /** What went wrong. Nodes of one machine share it: the first agent to listen answers for all. */
+    /**
+     * Sends one request and returns its error, if any. The nodes of one host share the port: the first agent to listen
+     * serves it for all.
+     */
     private Optional<String> request() {
         Socket socket = new Socket();
-        // A timeout of the socket would count for each read, and let an answer go on for ever.
+        // A socket timeout would apply to each read, and so let a response last forever.
         CompletableFuture<Void> answered =
                 new CompletableFuture<Void>().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
         var _ = answered.whenComplete((_, _) -> close(socket));
@@ -96,7 +103,7 @@ final class LoadGenerator {
         }
     }
 
-    /** Waits for the request that is under way, and says how all fared. */
+    /** Waits for the request in flight, stops, and returns a summary of the results. */
     String end() {
         ended = true;
         try {

@@ -11,11 +11,11 @@ import dev.mure.cli.process.ExitCode;
 import java.util.List;
 import java.util.Objects;
 
-/** The lab that a command is about, and how its answers are printed. */
+/** The lab that a command addresses, and the output format for its responses. */
 record NamedLab(String name, boolean json, CliEnvironment environment) {
     private static final String DEFAULT = "default";
 
-    /** Begins a command with the flags that all have. */
+    /** Starts a command spec with the flags that all lab commands share. */
     static FlagSpecs command(String arguments, String... description) {
         return FlagSpecs.command(("[OPTIONS] " + arguments).strip(), description)
                 .value("--name", "NAME", "Which of your labs. Default: $MURE_LAB, else '" + DEFAULT + "'.")

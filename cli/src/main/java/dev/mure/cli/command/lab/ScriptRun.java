@@ -20,9 +20,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Takes the steps of a script in a lab that runs. */
+/** Executes the steps of a script in a running lab. */
 final class ScriptRun {
-    /** No failure that a script can mean. */
+    /** Exit codes that never count as the failure that a script expects with {@code !}. */
     private static final Set<ExitCode> NEVER_EXPECTED = Set.of(ExitCode.OK, ExitCode.WRONG_USAGE, ExitCode.BUG);
 
     private final NamedLab lab;
@@ -36,7 +36,7 @@ final class ScriptRun {
         this.environment = environmentIn(lab);
     }
 
-    /** Throws at the first step that fails. */
+    /** Runs the script, and throws at the first step that fails. */
     static void run(LabScript script, NamedLab lab, CommandDispatcher program) {
         ScriptRun run = new ScriptRun(lab, program);
         run.checkFaults(script.steps());
@@ -47,7 +47,10 @@ final class ScriptRun {
         }
     }
 
-    /** With {@code --json} standard output is for the lab's answers alone. */
+    /**
+     * Builds the environment for the script's commands. With {@code --json}, standard output is reserved for the lab's
+     * responses.
+     */
     private static CliEnvironment environmentIn(NamedLab lab) {
         CliEnvironment own =
                 lab.environment().with("MURE_HOST", lab.ask(List.of(LabDaemon.HOSTS)).text()).with("MURE_CONTEXT", "");

@@ -1,4 +1,7 @@
-/** The noun {@code lab}: a cluster on this machine that is there to be broken, and {@code mure demo}, which is a script for one. */
+/**
+ * The {@code lab} commands, which run a local cluster for fault injection, and {@code mure demo}, which runs a script
+ * in a lab.
+ */
 @NullMarked
 package dev.mure.cli.command.lab;
 

@@ -12,10 +12,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** What a command says of itself, for pages of any kind. */
+/** The help content of a command, independent of the output format. */
 record CommandDescription(CommandLine line) {
 
-    /** All of its words: {@code mure service create}. */
+    /** Returns the full name, such as {@code mure service create}. */
     String name() {
         return spec().qualifiedName(" ");
     }
@@ -36,17 +36,20 @@ record CommandDescription(CommandLine line) {
         return List.of(spec().aliases());
     }
 
-    /** Paragraphs; lines that begin with a blank are to be shown as they are. */
+    /** Returns the paragraphs of the description. Lines that begin with a space are preformatted. */
     List<String> description() {
         return lines(spec().usageMessage().description());
     }
 
-    /** What stands after the flags. Of a command that only has others it says no more than how to get their help. */
+    /** Returns the text after the flags, without a command group's pointer to the help of its subcommands. */
     List<String> footer() {
         return lines(spec().usageMessage().footer()).stream().filter(text -> !text.startsWith("See 'mure ")).toList();
     }
 
-    /** By the headings that they have in help; the first is empty. Without {@code --help}, which all have. */
+    /**
+     * Returns the flags by their help heading; the first heading is empty. Omits {@code --help}, which every command
+     * has.
+     */
     Map<String, List<FlagDescription>> flags() {
         Map<String, List<FlagDescription>> groups = new LinkedHashMap<>();
         groups.put("", new ArrayList<>());
@@ -62,7 +65,7 @@ record CommandDescription(CommandLine line) {
         return groups;
     }
 
-    /** Its own, by number; empty for all commands of the client, which have the same. */
+    /** Returns the command's own exit codes, by number; empty for client commands, which share the same codes. */
     Map<String, String> exitCodes() {
         return spec().usageMessage().exitCodeList();
     }
@@ -71,7 +74,7 @@ record CommandDescription(CommandLine line) {
         return new LinkedHashSet<>(line.getSubcommands().values()).stream().map(CommandDescription::new).toList();
     }
 
-    /** All that are below it, each before its own. */
+    /** Returns all subcommands recursively, each before its own subcommands. */
     List<CommandDescription> descendants() {
         return commands().stream()
                 .flatMap(command -> Stream.concat(Stream.of(command), command.descendants().stream())).toList();

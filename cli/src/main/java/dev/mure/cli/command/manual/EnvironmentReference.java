@@ -5,7 +5,10 @@ import dev.mure.cli.process.ExitCode;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What Mure's programs share with a machine beside their command lines. Tests hold it against the sources and the units. */
+/**
+ * Reference data on the environment variables, files, sockets, ports and exit codes of Mure's executables. Tests check
+ * it against the sources and the systemd units.
+ */
 final class EnvironmentReference {
 
     static final List<Glossary> VARIABLES = List.of(
@@ -94,7 +97,7 @@ final class EnvironmentReference {
 
     private EnvironmentReference() {}
 
-    /** Those of the client, and of each other program among the commands. */
+    /** Returns the exit codes of the client commands, and of each command that defines its own. */
     static List<Glossary> exitCodes(CommandDescription root) {
         List<Glossary> all = new ArrayList<>();
         all.add(new Glossary("Commands", "Code", ExitCode.all().stream()

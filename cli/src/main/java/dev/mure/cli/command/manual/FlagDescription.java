@@ -8,15 +8,18 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * A flag as the reference shows it.
+ * A flag as shown in the reference.
  *
- * @param names the short one first
- * @param label of its value; empty if it takes none
- * @param byDefault what holds without it; empty if its help does not say
+ * @param names the flag's names, the short one first
+ * @param label the placeholder of its value; empty if it takes none
+ * @param defaultValue the default; empty if the help does not state one
  */
 record FlagDescription(List<String> names, String label, String byDefault, String meaning) {
 
-    /** The ways in which help says a default. The first group is the default; the second, if there is one, what stays of the match. */
+    /**
+     * Patterns with which help texts state a default. Group 1 is the default; group 2, if present, is the part of the
+     * match that remains in the text.
+     */
     private static final List<Pattern> DEFAULTS = List.of(
             Pattern.compile(" \\(default:? ([^)]+)\\)"),
             Pattern.compile(" Default:? (.+?)(?:\\.(?= [A-Z])|\\.?$)"),
@@ -38,7 +41,7 @@ record FlagDescription(List<String> names, String label, String byDefault, Strin
         return new FlagDescription(names, label, required ? "must be given" : "", help);
     }
 
-    /** As it is typed. */
+    /** Returns the flag as it is typed: its names and the placeholder of its value. */
     String usage() {
         return String.join(", ", names) + (label.isEmpty() ? "" : " " + label);
     }

@@ -3,13 +3,17 @@ package dev.mure.cli.command.manual;
 import java.util.List;
 
 /**
- * Things of one kind with what they mean: a table in the reference, a list in a man page.
+ * A list of terms of one kind with their descriptions: a table in the reference, a list in a man page.
  *
- * @param kind what one of them is called
+ * @param kind the singular name of the kind, used as the column heading
  */
 record Glossary(String title, String kind, List<Entry> entries) {
 
-    /** @param name as it is typed */
+    /**
+     * A term and its description.
+     *
+     * @param name the term as it is typed
+     */
     record Entry(String name, String meaning) {}
 
     Glossary(String title, String kind, Entry... entries) {

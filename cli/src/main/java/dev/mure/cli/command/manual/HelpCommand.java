@@ -23,7 +23,11 @@ public final class HelpCommand implements Command {
     private final CommandDispatcher program;
     private final Optional<Installation> installation;
 
-    /** @param commands the first words of all */
+    /**
+     * Creates the command.
+     *
+     * @param commands the names of all top-level commands
+     */
     public HelpCommand(List<String> commands, CommandDispatcher program, Optional<Installation> installation) {
         this.commands = commands;
         this.program = program;
@@ -42,10 +46,10 @@ public final class HelpCommand implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         List<String> words = invocation.flags().arguments();
-        // 'mure help on call' is meant well.
+        // Accept 'mure help on call' for 'on-call'.
         String topic = String.join("-", words);
         HelpTopics topics = new HelpTopics(installation.map(Installation::docs));
-        // A page goes before a command of its name, which has --help.
+        // A manual page takes precedence over a command of the same name, which still has --help.
         if (words.isEmpty() || (commands.contains(words.getFirst()) && !topics.names().contains(topic))) {
             return program.run(invocation.environment(),
                     Stream.concat(words.stream(), Stream.of("--help")).toArray(String[]::new));

@@ -14,16 +14,20 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The pages of the manual that are for users, by the names of their files. */
+/** The pages of the user manual, by file name. */
 final class HelpTopics {
 
     private static final String ENDING = ".md";
-    /** The other pages there are the help of commands. */
+    /** The reference pages that are topics; the other pages in {@code reference} are the help of commands. */
     private static final List<String> OF_THE_REFERENCE = List.of("exit-codes", "files", "variables");
 
     private final SortedMap<String, Path> pages = new TreeMap<>();
 
-    /** @param docs their directory; without it there are none */
+    /**
+     * Finds the pages.
+     *
+     * @param docs the manual's directory; if absent, there are no topics
+     */
     HelpTopics(Optional<Path> docs) {
         docs.filter(Files::isDirectory).ifPresent(this::find);
     }
@@ -38,12 +42,12 @@ final class HelpTopics {
                 .forEach(file -> pages.put(nameOf(file), file));
     }
 
-    /** In the order of the alphabet. */
+    /** Returns the topic names in alphabetical order. */
     Set<String> names() {
         return pages.keySet();
     }
 
-    /** The Markdown of one of {@link #names}. */
+    /** Returns the Markdown of one of the {@link #names}. */
     String text(String name) {
         Path page = Objects.requireNonNull(pages.get(name), name);
         try {
@@ -58,7 +62,9 @@ final class HelpTopics {
                 .orElse("");
     }
 
-    /** Where a reader at a terminal finds what a link of a page leads to. */
+    /**
+     * Resolves a link in a page to something usable at a terminal: a URL, a {@code mure help} command or a file path.
+     */
     String wayTo(String from, String link) {
         if (link.contains("://")) {
             return link;

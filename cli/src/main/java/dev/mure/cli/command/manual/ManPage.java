@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine;
 
-/** A command with all that are below it, in the language of man(7). */
+/** Renders a command and all its subcommands in man(7) format. */
 public final class ManPage {
 
     private final StringBuilder page = new StringBuilder();
@@ -29,7 +29,7 @@ public final class ManPage {
         }
     }
 
-    /** {@code mure(1)}, which has everything. */
+    /** Renders {@code mure(1)}, which covers all commands. */
     public static String ofAll(CommandLine commands) {
         CommandDescription root = new CommandDescription(commands);
         ManPage all = new ManPage(root, "cluster manager for containers");
@@ -39,7 +39,7 @@ public final class ManPage {
         return all.ending("'mure help topics' lists the pages of the manual.");
     }
 
-    /** That one and one for each first word of a command, by the names of their files. */
+    /** Renders {@code mure(1)} and one page per top-level command, by file name. */
     static Map<String, String> of(CommandDescription root) {
         Map<String, String> pages = new LinkedHashMap<>();
         pages.put(name(root) + ".1", ofAll(root.line()));
@@ -101,7 +101,7 @@ public final class ManPage {
 
     private void paragraphs(List<String> lines) {
         for (String line : lines) {
-            // A line that begins with a blank stands alone by itself.
+            // In roff, a line that begins with a space starts a new line by itself.
             page.append(line.startsWith(" ") ? "" : ".PP\n");
             text(line);
         }
@@ -111,7 +111,10 @@ public final class ManPage {
         page.append(escaped(line)).append('\n');
     }
 
-    /** A dot or quote at the start of a line would be an order, and a plain hyphen may become a typographic one. */
+    /**
+     * Escapes text for roff: a dot or quote at the start of a line would be a request, and a plain hyphen may be
+     * rendered as a typographic one.
+     */
     private static String escaped(String text) {
         String plain = text.replace("\\", "\\e").replace("-", "\\-");
         return plain.startsWith(".") || plain.startsWith("'") ? "\\&" + plain : plain;

@@ -9,14 +9,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A page of the manual for a terminal. Markdown is nearly that already; what is not are long lines, links and wide tables. Commands are never
- * broken, so that they can be copied.
+ * Renders a manual page for a terminal. Markdown is nearly readable as it is, except for long lines, links and wide
+ * tables. Commands are never wrapped, so that they can be copied.
  */
 final class MarkdownRenderer {
 
     private static final Pattern ITEM = Pattern.compile(" *(?:-|[0-9]+\\.) +");
     private static final Pattern LINK = Pattern.compile("\\[([^\\]]+)]\\(([^) ]+)\\)");
-    /** What is between backticks counts as a word. */
+    /** Matches a unit that is never wrapped; text between backticks counts as one unit. */
     private static final Pattern WORD = Pattern.compile("(?:`[^`]{0,60}`|\\S)++");
     private static final String INDENT = "    ";
 
@@ -24,9 +24,9 @@ final class MarkdownRenderer {
     private final UnaryOperator<String> ways;
     private final StringBuilder text = new StringBuilder();
     private final StringBuilder paragraph = new StringBuilder();
-    /** What stands before the paragraph's first word. */
+    /** The indent or list marker before the first word of the current paragraph. */
     private String lead = "";
-    /** Of the table that is being read. */
+    /** The column headings of the current table. */
     private List<String> columns = List.of();
     private boolean inCode;
 
@@ -35,7 +35,11 @@ final class MarkdownRenderer {
         this.ways = ways;
     }
 
-    /** @param ways says how to get to the target of a link to another page */
+    /**
+     * Renders a page.
+     *
+     * @param linkResolver maps a link to another page to a reference that is usable at a terminal
+     */
     static String of(String markdown, int width, UnaryOperator<String> ways) {
         MarkdownRenderer page = new MarkdownRenderer(width, ways);
         markdown.lines().forEach(page::read);
@@ -80,7 +84,7 @@ final class MarkdownRenderer {
         }
     }
 
-    /** The first cell, and the others below it with the names of their columns. */
+    /** Renders a table row: the first cell, then the other cells below it with their column names. */
     private void row(String line) {
         List<String> cells = new ArrayList<>(Stream.of(line.split("(?<!\\\\)\\|", -1))
                 .map(cell -> cell.strip().replace("\\|", "|")).toList());
@@ -89,7 +93,7 @@ final class MarkdownRenderer {
             columns = cells;
         } else if (!line.matches("[|: -]+")) {
             wrap("", "", cells.getFirst());
-            // After the last bar there is an empty one.
+            // The count includes an empty cell after the last pipe.
             boolean named = columns.size() > 3;
             for (int i = 1; i < Math.min(cells.size(), columns.size()); i++) {
                 String name = named && !columns.get(i).isEmpty() ? columns.get(i) + ": " : "";

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure reference}, for those who develop or package Mure. No list of commands has it. */
+/** {@code mure reference}, for developers and packagers of Mure. Hidden from all command lists. */
 public final class ReferenceCommand implements Command {
     private final Supplier<CommandLine> allCommands;
 

@@ -7,12 +7,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The pages of {@code docs/reference}, in Markdown: an index, one for each first word of a command, and three of what is around. */
+/**
+ * Renders the Markdown pages of {@code docs/reference}: an index, one page per top-level command, and pages for exit
+ * codes, variables and files.
+ */
 final class ReferencePages {
 
     private static final String NOTICE =
             "<!-- Made of the commands' own help by `./mure reference docs/reference`. Change that, not this file. -->\n";
-    /** What help puts in quotes, and words that are typed: flags, paths, variables, assignments and templates. */
+    /**
+     * Matches text to format as code: anything that help puts in quotes, and flags, paths, variables, assignments and
+     * templates.
+     */
     private static final Pattern TYPED = Pattern.compile("(?<![\\w])'([^' ][^']*)'(?![\\w])"
             + "|(?<=^|[ (])((?:--[a-z]|[/$~]|[A-Z]+_[A-Z]|\\{\\{|[\\w.!-]+(?:=|://))(?:[^ ]*[^ .,;:)])?)");
 
@@ -22,7 +28,7 @@ final class ReferencePages {
         page.append("# ").append(title).append("\n\n").append(NOTICE);
     }
 
-    /** By the names of their files. */
+    /** Renders all pages, by file name. */
     static Map<String, String> of(CommandDescription root) {
         Map<String, String> pages = new LinkedHashMap<>();
         pages.put("README.md", new ReferencePages("Reference").index(root));
@@ -78,7 +84,11 @@ final class ReferencePages {
         page.append("\n```\n").append(command.synopsis()).append("\n```\n");
     }
 
-    /** @param link with a place for a command's last word */
+    /**
+     * Appends a table of commands.
+     *
+     * @param link the link template, with {@code %s} for a command's simple name
+     */
     private void list(List<CommandDescription> commands, String link) {
         head("Command", "What it does");
         commands.forEach(command -> row("[`" + command.name() + "`](" + link.replace("%s", command.word()) + ")",
@@ -126,7 +136,7 @@ final class ReferencePages {
         page.append("|\n");
     }
 
-    /** Plain text as Markdown. */
+    /** Converts plain text to Markdown. */
     static String marked(String text) {
         StringBuilder marked = new StringBuilder();
         Matcher typed = TYPED.matcher(text);

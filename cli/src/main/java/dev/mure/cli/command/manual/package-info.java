@@ -1,4 +1,4 @@
-/** The manual: {@code mure help}, and the reference and the man pages that are made of the commands themselves. */
+/** The manual: {@code mure help}, and the reference and man pages that are generated from the commands. */
 @NullMarked
 package dev.mure.cli.command.manual;
 

@@ -5,7 +5,7 @@ import dev.mure.cli.command.CommandGroup;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code network}. */
+/** The {@code network} command group. */
 public final class NetworkCommands implements CommandGroup {
     @Override
     public String description() {

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure network inspect}. What is found is printed even if something else is not. */
+/** {@code mure network inspect}. Prints the networks that exist, even if others are not found. */
 final class NetworkInspect implements Command {
     @Override
     public CommandSpec spec() {

@@ -12,7 +12,7 @@ import dev.mure.v1.RemoveNetworkRequest;
 import dev.mure.v1.RemoveNetworkResponse;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure network rm}. What can be removed is, even if something else can't. */
+/** {@code mure network rm}. Continues with the remaining networks if one cannot be removed. */
 final class NetworkRemove implements Command {
     @Override
     public CommandSpec spec() {

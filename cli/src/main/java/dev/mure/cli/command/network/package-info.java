@@ -1,4 +1,4 @@
-/** {@code mure network …}: where services find each other. */
+/** {@code mure network …}: manages the networks in which services reach each other. */
 @NullMarked
 package dev.mure.cli.command.network;
 

@@ -24,29 +24,29 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Waits until the tasks of a drained node have left, and says what holds them up. */
+/** Waits until a drained node has no tasks left, and reports why the drain is blocked. */
 final class DrainFollower {
     private static final Duration LOOK = Duration.ofMillis(500);
-    /** A task that moves takes its time; only what lasts is worth a line. */
+    /** Minimum time without progress before the reasons are shown, because moving a task always takes some time. */
     private static final Duration WORTH_TELLING = Duration.ofSeconds(3);
-    /** As long as a new service may be without progress. */
+    /** Same as the time for which a new service may make no progress. */
     private static final Duration NO_PROGRESS = Duration.ofMinutes(10);
     private static final String CAUSE = "node-draining";
 
     private final Invocation invocation;
     private final String name;
     private final String id;
-    /** How many tasks there were at most. */
+    /** The highest number of tasks seen on the node. */
     private int all;
     private final boolean terminal;
     private final RedrawnLines screen;
     private List<String> shown = List.of();
 
     /**
-     * A node that is to be empty.
+     * Creates a follower for a node that is being drained.
      *
-     * @param name as the user typed it
-     * @param all how many tasks there were before it was drained
+     * @param name the node name as the user typed it
+     * @param total the number of tasks before the drain
      */
     DrainFollower(Invocation invocation, String name, String id, int all) {
         this.invocation = invocation;
@@ -58,9 +58,9 @@ final class DrainFollower {
     }
 
     /**
-     * Returns when no task is left there.
+     * Returns when the node has no tasks left.
      *
-     * @throws CommandException when there will be: nothing has moved for long, or somebody takes the node into use again
+     * @throws CommandException if the drain makes no progress for too long, or the node's availability is changed
      */
     void awaitEmpty() {
         ExitCode _ = DetachNotice.show(invocation.environment(), "mure node ps " + name, this::watch);
@@ -107,7 +107,7 @@ final class DrainFollower {
         }
     }
 
-    /** How many tasks a node has. What runs on one that is down nobody waits for. */
+    /** Counts the non-terminal tasks of a node. Lost tasks on a node that is down are not waited for. */
     static int tasksOn(Invocation invocation, String node) {
         ListTasksRequest request = ListTasksRequest.newBuilder().addNodes(node).build();
         int tasks = 0;
@@ -131,7 +131,7 @@ final class DrainFollower {
             return lines;
         } catch (ControlException e) {
             if (e.code() == Code.UNIMPLEMENTED) {
-                // A manager of an older build.
+                // The manager runs an older version.
                 return List.of();
             }
             throw e;

@@ -6,7 +6,7 @@ import dev.mure.v1.CertificateRole;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code node}. */
+/** The {@code node} command group. */
 public final class NodeCommands implements CommandGroup {
     @Override
     public String description() {

@@ -4,11 +4,14 @@ import dev.mure.v1.NodeView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds what a user means by the name of a node. */
+/** Resolves a node reference that the user typed. */
 final class NodeFinder {
     private NodeFinder() {}
 
-    /** The nodes with that id; else those with that name; else those whose id begins so. {@code self} is the one that answers. */
+    /**
+     * Returns the node with that id, otherwise the nodes with that name, otherwise the nodes with that id prefix.
+     * {@code self} is the node that served the request.
+     */
     static List<NodeView> named(List<NodeView> all, String name) {
         List<NodeView> byName = new ArrayList<>();
         List<NodeView> byPrefix = new ArrayList<>();
@@ -25,7 +28,7 @@ final class NodeFinder {
         return byName.isEmpty() ? byPrefix : byName;
     }
 
-    /** Why a name does not say which one is meant. */
+    /** Returns the error message for a name that does not match exactly one node. */
     static String trouble(String name, List<NodeView> found) {
         return found.isEmpty()
                 ? "no such node: " + name

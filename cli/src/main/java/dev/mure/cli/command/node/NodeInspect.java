@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure node inspect}. What is found is printed even if something else is not. */
+/** {@code mure node inspect}. Prints the nodes that exist, even if others are not found. */
 final class NodeInspect implements Command {
     @Override
     public CommandSpec spec() {

@@ -65,7 +65,7 @@ final class NodeList implements Command {
     }
 
     private static Listing listing(List<NodeView> nodes, boolean table) {
-        // Before somebody made a network nobody misses it.
+        // Missing network support is irrelevant until a network has been created.
         boolean networks = nodes.stream().anyMatch(view -> view.getNode().getMeshNumber() > 0);
         Listing listing =
                 new Listing(List.of(new Listing.Column("ID", "ID"), new Listing.Column("Hostname", "HOSTNAME"),
@@ -88,12 +88,16 @@ final class NodeList implements Command {
         return listing;
     }
 
-    /** While nothing is wrong the table has no column for it. */
+    /** True if any node has an error; otherwise the table omits the error column. */
     private static boolean hasTrouble(List<NodeView> nodes, boolean networks) {
         return nodes.stream().anyMatch(view -> !trouble(view.getNode(), networks).isEmpty());
     }
 
-    /** @param networks whether nodes take part in some */
+    /**
+     * Returns the node's error, or an empty string.
+     *
+     * @param networksInUse true if any node takes part in networks
+     */
     private static String trouble(Node node, boolean networks) {
         if (!node.getMessage().isEmpty() || !networks) {
             return node.getMessage();
@@ -104,7 +108,7 @@ final class NodeList implements Command {
                 : "no networks: " + membership.getTrouble();
     }
 
-    /** Of the agent; where there is none, of the manager. */
+    /** Returns the version of the node's agent, or of its manager if it has no agent. */
     private static String mureVersion(Node node) {
         return node.hasDescription() ? node.getDescription().getMureVersion() : node.getManager().getMureVersion();
     }

@@ -7,7 +7,7 @@ import dev.mure.v1.PlanNodeUpdateResponse;
 import dev.mure.v1.PlannedDeparture;
 import dev.mure.v1.PlannedDeparture.Fate;
 
-/** What would become of the tasks of a node, for people. */
+/** Formats the plan of a node update as human-readable text: the outcome for each of the node's tasks. */
 final class NodePlanText {
     private NodePlanText() {}
 
@@ -29,7 +29,7 @@ final class NodePlanText {
         return text.toString();
     }
 
-    /** How many would find no other place. */
+    /** Counts the tasks that could not be placed on another node. */
     static int blocked(PlanNodeUpdateResponse plan) {
         int blocked = 0;
         for (PlannedDeparture task : plan.getTasksList()) {

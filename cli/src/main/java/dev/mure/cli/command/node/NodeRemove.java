@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure node rm}. What can be removed is, even if something else can't. */
+/** {@code mure node rm}. Continues with the remaining nodes if one cannot be removed. */
 final class NodeRemove implements Command {
     @Override
     public CommandSpec spec() {
@@ -56,7 +56,9 @@ final class NodeRemove implements Command {
         return errors.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    /** For example {@code volume dbdata went with n2, with the data of db.1; …}. */
+    /**
+     * Describes a volume lost with the node, for example {@code volume dbdata went with n2, with the data of db.1; …}.
+     */
     private static String gone(VolumeGone volume, String node, boolean release) {
         String went = "volume " + volume.getName() + " went with " + node;
         if (volume.getUsersCount() == 0) {

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure node ps}. What is found is printed even if something else is not. */
+/** {@code mure node ps}. Prints the tasks of the nodes that exist, even if others are not found. */
 final class NodeTasks implements Command {
     @Override
     public CommandSpec spec() {
@@ -44,7 +44,7 @@ final class NodeTasks implements Command {
             }
         }
         if (!ids.isEmpty()) {
-            // Further nodes in a filter are alternatives there, so they are looked at here.
+            // The server ORs the nodes of a request, so the node filter is applied here instead.
             ListTasksResponse response =
                     invocation.client().call(filter.toBuilder().clearNodes().addAllNodes(ids).build(),
                             ListTasksResponse.getDefaultInstance());

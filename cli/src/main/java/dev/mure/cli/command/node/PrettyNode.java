@@ -10,7 +10,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeView;
 
-/** A node for people: Docker's lines, tab for tab, of what Mure knows. */
+/** Formats a node for {@code inspect --pretty}: Docker's exact layout, including tabs, for the fields that Mure has. */
 final class PrettyNode {
     private PrettyNode() {}
 

@@ -20,12 +20,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * {@code mure node promote} and {@code mure node demote}, in Docker's words. What can be changed is, even if something else can't.
+ * {@code mure node promote} and {@code mure node demote}, with Docker's messages. Continues with the remaining nodes if
+ * one cannot be changed.
  *
- * @param role that the nodes get, one after the other
+ * @param role the role to assign to the nodes, one at a time
  */
 record RoleChange(CertificateRole role) implements Command {
-    /** In which a manager that stands by has joined. */
+    /** Time within which a standby manager joins. */
     private static final Duration JOINS = Duration.ofSeconds(8);
     private static final Duration LOOK = Duration.ofMillis(200);
 
@@ -81,7 +82,7 @@ record RoleChange(CertificateRole role) implements Command {
         }
     }
 
-    /** Says what to do where no manager process waits for the promotion. */
+    /** Waits for a manager to join from the promoted node, and prints instructions if none does. */
     static void warnIfNoManagerJoins(Invocation invocation, String node, String id) {
         Deadline deadline = Deadline.in(JOINS, invocation.environment().time()::nanoTime);
         while (true) {
@@ -106,7 +107,7 @@ record RoleChange(CertificateRole role) implements Command {
         }
     }
 
-    /** By its id or name; null where the managers have to find out which one is meant. */
+    /** Finds a node by id or unique name; returns null if the managers have to resolve the reference. */
     static @Nullable NodeView find(Invocation invocation, String node) {
         NodeView found = null;
         for (NodeView view : invocation.client()

@@ -1,4 +1,4 @@
-/** {@code mure node …}: the machines of the cluster. */
+/** {@code mure node …}: manages the nodes of the cluster. */
 @NullMarked
 package dev.mure.cli.command.node;
 

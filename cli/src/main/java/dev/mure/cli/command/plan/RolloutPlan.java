@@ -5,18 +5,18 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.PlanUpdateResponse;
 
-/** {@code --plan} of the commands that steer a rollout or take a service back. */
+/** Implements {@code --plan} for the commands that control a rollout or roll back a service. */
 public final class RolloutPlan {
-    /** What the flag says of itself. */
+    /** The help text of the flag. */
     public static final String HELP = "Change nothing; print which tasks would be replaced, in which waves, how long it"
             + " would take and what would block it. Ends with 1 if something would.";
 
     private RolloutPlan() {}
 
     /**
-     * Asks for the plan and prints it.
+     * Requests the plan and prints it.
      *
-     * @param service as the user typed it
+     * @param service the service name as the user typed it
      */
     public static ExitCode show(Invocation invocation, String service, PlanRolloutRequest.Builder request) {
         PlanUpdateResponse plan = invocation.client().call(request.build(), PlanUpdateResponse.getDefaultInstance());

@@ -9,14 +9,14 @@ import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;
 import java.util.List;
 
-/** What an update would do, for people. */
+/** Formats the plan of a service update as human-readable text. */
 public final class UpdatePlanText {
     private UpdatePlanText() {}
 
     /**
-     * The whole plan.
+     * Formats the whole plan.
      *
-     * @param service its name, for the names of its slots
+     * @param service the service name, used in slot names
      */
     public static String print(String service, PlanUpdateResponse plan) {
         return switch (plan.getEffect()) {
@@ -28,7 +28,7 @@ public final class UpdatePlanText {
         } + details(service, plan);
     }
 
-    /** All but its first line. */
+    /** Formats the plan without its first line. */
     static String details(String service, PlanUpdateResponse plan) {
         StringBuilder text = new StringBuilder();
         appendLines(text, "Differences:", plan.getDifferencesList());

@@ -1,4 +1,4 @@
-/** What a change of a service would do: {@code --plan}. */
+/** {@code --plan}: previews the effect of a service change. */
 @NullMarked
 package dev.mure.cli.command.plan;
 

@@ -14,20 +14,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The flags of a policy for rollouts. They are the same for updates, for rollbacks and for a rollout under way; only their
- * first word differs. What is not given stays.
+ * The flags of a rollout policy. Updates, rollbacks and the rollout in progress have the same flags, with different
+ * prefixes. Fields whose flags are not given stay unchanged.
  */
 public enum PolicyFlags {
-    /** {@code --update-…}: how an update is rolled out. */
+    /** {@code --update-…}: the policy for updates. */
     UPDATE("--update-", "an update", "update."),
-    /** {@code --rollback-…}: how a rollback is rolled out. */
+    /** {@code --rollback-…}: the policy for rollbacks. */
     ROLLBACK("--rollback-", "a rollback", "rollback."),
-    /** {@code --…}: how the rollout that is under way goes on. */
+    /** {@code --…}: the policy of the rollout in progress. */
     CURRENT("--", "the rollout", "");
 
     private final String prefix;
     private final String what;
-    /** Where the policy lies in what the flags change. */
+    /** Field path of the policy within the message that the flags change. */
     private final String path;
 
     PolicyFlags(String prefix, String what, String path) {
@@ -36,13 +36,13 @@ public enum PolicyFlags {
         this.path = path;
     }
 
-    /** Adds the flags that can be changed at any time. */
+    /** Declares the flags that can also be changed during a rollout. */
     public FlagSpecs declareLimits(FlagSpecs specs) {
         limits().forEach(flag -> flag.declare(specs));
         return specs;
     }
 
-    /** Adds all flags. */
+    /** Declares all flags. */
     public FlagSpecs declare(FlagSpecs specs) {
         all().forEach(flag -> flag.declare(specs));
         return specs;
@@ -74,7 +74,7 @@ public enum PolicyFlags {
                                 + byDefault("10m, also for 0s")));
     }
 
-    /** The rows of all flags. */
+    /** Returns the definitions of all flags. */
     public List<FieldFlag> all() {
         List<FieldFlag> flags = new ArrayList<>(limits());
         flags.add(flag("order", "ORDER",
@@ -92,7 +92,7 @@ public enum PolicyFlags {
         return flags;
     }
 
-    /** One for the field of the same name. */
+    /** Creates a flag for the field of the same name. */
     private FieldFlag flag(String name, String label, String description) {
         return FieldFlag.of(prefix + name, label, description, path + name.replace('-', '_'));
     }
@@ -101,12 +101,12 @@ public enum PolicyFlags {
         return this == CURRENT ? "" : " Default " + value + ".";
     }
 
-    /** Whether any of the flags was given. */
+    /** True if any of the flags was given. */
     public boolean areGiven(Flags flags) {
         return all().stream().anyMatch(flag -> flags.has(flag.name()));
     }
 
-    /** Sets in a service's policy what was given. */
+    /** Applies the given flags to a service's policy. */
     public void apply(Flags flags, ServiceSpec.Builder spec) {
         all().forEach(flag -> flag.apply(flags, spec));
         if (flags.has(prefix + "canary") && ShareText.isZero(spec.getUpdate().getCanary())) {
@@ -114,14 +114,14 @@ public enum PolicyFlags {
         }
     }
 
-    /** Sets in changes of a rollout what was given. */
+    /** Applies the given flags to the changes for a rollout in progress. */
     public void apply(Flags flags, SetRollout.Builder changes) {
         limits().forEach(flag -> flag.apply(flags, changes));
     }
 
     private Object failureAction(Flags flags, String name, FieldDescriptor field) {
         List<EnumValueDescriptor> actions = field.getEnumType().getValues();
-        // A rollback can't be taken back by itself.
+        // A failed rollback cannot itself be rolled back.
         return FieldFlag.choice(flags, name, this == ROLLBACK
                 ? actions.subList(0, UpdateConfig.FailureAction.ROLLBACK_VALUE)
                 : actions);
@@ -140,7 +140,10 @@ public enum PolicyFlags {
         return stages;
     }
 
-    /** 0% is refused, because it looks like none and would be rounded up; 0 only where it has no meaning of its own. */
+    /**
+     * Validates a share. Rejects 0%, because it looks like none but would be rounded up, and rejects 0 unless it has a
+     * special meaning.
+     */
     private static Share atLeastOne(String flag, Share share, boolean zeroMeansSomething) {
         if (ShareText.isZero(share) && (share.getKindCase() == Share.KindCase.PERCENT || !zeroMeansSomething)) {
             throw Flags.invalid(flag, ShareText.print(share),

@@ -6,20 +6,20 @@ import dev.mure.node.template.GoDuration;
 import dev.mure.v1.UpdateConfig;
 import java.time.Duration;
 
-/** A policy for rollouts as people read it. */
+/** Formats a rollout policy as human-readable text. */
 public final class PolicyText {
-    /** The schema's defaults: what equals them is not worth a line. */
+    /** The schema's defaults; values equal to them are not printed. */
     private static final Duration START_DEADLINE = Duration.ofMinutes(5);
     private static final Duration PROGRESS_DEADLINE = Duration.ofMinutes(10);
 
     private PolicyText() {}
 
     /**
-     * Docker's lines of {@code inspect --pretty}, each after a line end, and after them what Docker does not have and is not
-     * the default.
+     * Returns Docker's {@code inspect --pretty} lines, each preceded by a newline, followed by the Mure-specific
+     * settings that differ from their defaults.
      *
      * @param heading {@code UpdateConfig} or {@code RollbackConfig}
-     * @param order {@code Update} or {@code Rollback}, as the line of the order begins
+     * @param orderPrefix {@code Update} or {@code Rollback}, the start of the line for the order
      */
     public static String lines(String heading, String order, UpdateConfig policy) {
         StringBuilder text = new StringBuilder();
@@ -46,7 +46,7 @@ public final class PolicyText {
         return text.toString();
     }
 
-    /** In one line: {@code parallelism 2, delay 10s, monitor 5s, on failure rollback, …}. */
+    /** Formats the policy as one line: {@code parallelism 2, delay 10s, monitor 5s, on failure rollback, …}. */
     public static String inOneLine(UpdateConfig policy) {
         StringBuilder text = new StringBuilder();
         boolean all = policy.hasParallelism() && ShareText.isZero(policy.getParallelism());
@@ -76,7 +76,7 @@ public final class PolicyText {
         }
     }
 
-    /** To the column of Docker's values. */
+    /** Pads a name to the column at which Docker's values start. */
     private static String pad(String name) {
         return name + " ".repeat(Math.max(1, 19 - name.length()));
     }

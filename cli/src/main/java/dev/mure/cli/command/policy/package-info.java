@@ -1,4 +1,4 @@
-/** How a rollout is asked to go: the flags for it, and how it is shown. */
+/** Rollout policies: their flags and their formatting. */
 @NullMarked
 package dev.mure.cli.command.policy;
 

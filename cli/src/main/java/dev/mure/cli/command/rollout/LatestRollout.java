@@ -9,15 +9,15 @@ import dev.mure.v1.ListRolloutsResponse;
 import dev.mure.v1.RolloutView;
 
 /**
- * The rollout of one service, as a manager told it.
+ * The latest rollout of a service, as returned by a manager.
  *
  * @param view the rollout
- * @param index state index of the answer
- * @param clockMillis state time of the answer
+ * @param index the state index of the response
+ * @param clockMillis the state clock of the response
  */
 record LatestRollout(RolloutView view, long index, long clockMillis) {
 
-    /** Asks for it; a service without a rollout is a failure. */
+    /** Fetches the rollout; fails if the service has none. */
     static LatestRollout of(Invocation invocation, String service) {
         ListRolloutsResponse response =
                 invocation.client().call(ListRolloutsRequest.newBuilder().addServices(service)

@@ -22,7 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A rollout for people. */
+/** Formats a rollout as human-readable text. */
 final class PrettyRollout {
     private static final int HEADING_WIDTH = 14;
 
@@ -34,9 +34,11 @@ final class PrettyRollout {
     private final StringBuilder text = new StringBuilder();
 
     /**
-     * @param clockMillis state time of the answer that told the rollout
-     * @param revisions of the service, for their images
-     * @param tasks of the service, newest of each slot first
+     * Creates the formatter.
+     *
+     * @param clockMillis the state clock of the response that contained the rollout
+     * @param revisions the service's revisions, for their images
+     * @param tasks the service's tasks, the newest of each slot first
      */
     PrettyRollout(RolloutView view, long clockMillis, List<RevisionView> revisions, List<TaskView> tasks) {
         this.view = view;
@@ -89,7 +91,7 @@ final class PrettyRollout {
         return "(forgotten)";
     }
 
-    /** For example {@code canary 1 (passed), 25% (next), 50%}. */
+    /** Formats the stages, for example {@code canary 1 (passed), 25% (next), 50%}. */
     private String stages() {
         UpdateConfig policy = rollout.getPolicy();
         List<Share> shares = new ArrayList<>();
@@ -115,7 +117,7 @@ final class PrettyRollout {
         return stages.toString();
     }
 
-    /** As many slots as a share of this service is, rounded up. */
+    /** Converts a share to a number of this service's slots, rounded up. */
     private long slots(Share share) {
         return share.getKindCase() == Share.KindCase.PERCENT
                 ? ((long) view.getSlots() * share.getPercent() + 99) / 100
@@ -136,7 +138,7 @@ final class PrettyRollout {
         }
     }
 
-    /** The task that stands for a slot: {@code starting on h2}. */
+    /** Describes the newest task of a slot, for example {@code starting on h2}. */
     private String task(int slot) {
         for (TaskView candidate : tasks) {
             Task task = candidate.getTask();
@@ -194,7 +196,7 @@ final class PrettyRollout {
         return seconds(untilClockMillis - clockMillis);
     }
 
-    /** Rounded up to whole seconds; what is due takes one more. */
+    /** Formats a duration rounded up to whole seconds; at least 1s, even if it is already due. */
     private static String seconds(long millis) {
         return GoDuration.print(Duration.ofSeconds(Math.max(1, (millis + 999) / 1000)));
     }

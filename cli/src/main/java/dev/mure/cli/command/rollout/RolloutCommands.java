@@ -5,7 +5,7 @@ import dev.mure.cli.command.CommandGroup;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code rollout}. */
+/** The {@code rollout} command group. */
 public final class RolloutCommands implements CommandGroup {
     @Override
     public String description() {

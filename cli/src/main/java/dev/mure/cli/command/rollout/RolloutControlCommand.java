@@ -14,10 +14,11 @@ import dev.mure.v1.ResumeRollout;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * A command that steers a rollout by one request and says so in one line: {@code mure rollout pause}, {@code promote}, {@code resume}.
+ * A command that controls a rollout with one request and confirms it in one line: {@code mure rollout pause},
+ * {@code promote} and {@code resume}.
  *
- * @param action the request with its action only
- * @param done what stands after the service's name
+ * @param action the request, with only its action set
+ * @param confirmation the text printed after the service name
  */
 record RolloutControlCommand(String description, String details, ControlRolloutRequest action, String done)
         implements
@@ -56,18 +57,18 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
                 : steer(invocation, service, action.toBuilder(), done);
     }
 
-    /** Says what the request would do. */
+    /** Prints the plan for the request without executing it. */
     static ExitCode plan(Invocation invocation, String service, ControlRolloutRequest.Builder action) {
         return RolloutPlan.show(invocation, service,
                 PlanRolloutRequest.newBuilder().setControl(action.setService(service)));
     }
 
     /**
-     * Sends the request and says what was done.
+     * Sends the request and prints a confirmation.
      *
-     * @param service as the user typed it
-     * @param action the request with its action only
-     * @param done what stands after the service's name
+     * @param service the service name as the user typed it
+     * @param action the request, with only its action set
+     * @param confirmation the text printed after the service name
      */
     static ExitCode steer(Invocation invocation, String service, ControlRolloutRequest.Builder action, String done) {
         send(invocation, service, action);

@@ -1,4 +1,4 @@
-/** {@code mure rollout …}: look at the moves of services to other revisions, and steer them. */
+/** {@code mure rollout …}: inspects and controls the rollouts of services. */
 @NullMarked
 package dev.mure.cli.command.rollout;
 

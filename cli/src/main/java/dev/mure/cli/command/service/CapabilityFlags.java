@@ -8,8 +8,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a task's root may do. As with Docker the two flags of an update undo each other: what was dropped and is added is as usual again, and added
- * only by a second time; {@code RESET} forgets what a flag was given before.
+ * The flags for a task's Linux capabilities. As in Docker, the two flags cancel each other in an update: adding a
+ * dropped capability restores the default, and only adding it again grants it. {@code RESET} clears the flag's earlier
+ * values.
  */
 final class CapabilityFlags {
     private static final String ADD = "--cap-add";

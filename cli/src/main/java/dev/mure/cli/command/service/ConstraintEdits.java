@@ -8,14 +8,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Placement constraints with their changes. */
+/** Applies flag changes to placement constraints. */
 final class ConstraintEdits implements ListFlags.Rule<String> {
     private static final List<String> KEYS =
             List.of("node.id", "node.hostname", "node.ip", "node.role", "node.platform.os", "node.platform.arch");
     private static final String EXPECTED =
             "KEY==VALUE or KEY!=VALUE with the key node.labels.LABEL, engine.labels.LABEL, " + String.join(", ", KEYS);
 
-    /** Sorted; one that is there already is not added again. */
+    /** Returns the changed constraints, sorted. An existing constraint is not added again. */
     @Override
     public List<String> change(List<String> constraints, List<String> removed, List<String> added, String removeFlag,
             String addFlag, CliEnvironment environment) {
@@ -46,7 +46,7 @@ final class ConstraintEdits implements ListFlags.Rule<String> {
         return constraints;
     }
 
-    /** Where a constraint is in a list, however many blanks are around its operator; -1 if it is not. */
+    /** Returns the index of a constraint, ignoring whitespace around its operator; -1 if it is absent. */
     private static int indexOf(String constraint, List<String> constraints) {
         String wanted = withoutBlanks(constraint);
         for (int i = 0; i < constraints.size(); i++) {
@@ -75,7 +75,7 @@ final class ConstraintEdits implements ListFlags.Rule<String> {
                         + constraint.substring(operator + 2).strip();
     }
 
-    /** Where the operator is that comes first; -1 if there is none. */
+    /** Returns the index of the first operator; -1 if there is none. */
     private static int operator(String constraint) {
         int equal = constraint.indexOf("==");
         int different = constraint.indexOf("!=");

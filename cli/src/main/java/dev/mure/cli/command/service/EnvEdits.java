@@ -15,19 +15,24 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The environment variables of a container, with their changes. Order is kept, because another order is another revision. */
+/**
+ * Applies changes to the environment variables of a container. Preserves their order, because a different order is a
+ * new revision.
+ */
 final class EnvEdits {
     private final Map<String, String> values = new LinkedHashMap<>();
     private final CliEnvironment environment;
 
     /**
-     * @param environment of the command itself, from which {@code KEY} without a value is taken
+     * Starts with no variables.
+     *
+     * @param environment the command's own environment, which supplies the value of a bare {@code KEY}
      */
     EnvEdits(CliEnvironment environment) {
         this.environment = environment;
     }
 
-    /** How flags change them. */
+    /** Applies flag changes to the variables. */
     static final class Rule implements ListFlags.Rule<String> {
         @Override
         public List<String> change(List<String> list, List<String> removed, List<String> added, String removeFlag,
@@ -46,7 +51,7 @@ final class EnvEdits {
         }
     }
 
-    /** Adds {@code KEY=VALUE}s that are known to be right. */
+    /** Adds {@code KEY=VALUE} entries that are known to be valid. */
     EnvEdits with(List<String> entries) {
         for (String entry : entries) {
             int equals = entry.indexOf('=');
@@ -55,7 +60,7 @@ final class EnvEdits {
         return this;
     }
 
-    /** The names of {@code KEY=VALUE}s. */
+    /** Returns the keys of {@code KEY=VALUE} entries. */
     private static List<String> keys(List<String> entries) {
         List<String> keys = new ArrayList<>();
         for (String entry : entries) {
@@ -72,7 +77,10 @@ final class EnvEdits {
         return this;
     }
 
-    /** Adds {@code KEY=VALUE} or {@code KEY}, which takes the command's own value and is left out if it has none. */
+    /**
+     * Adds {@code KEY=VALUE} or {@code KEY} entries. A bare key takes its value from the command's environment, and is
+     * skipped if it is unset there.
+     */
     EnvEdits add(String flag, List<String> entries) {
         for (String entry : entries) {
             if (!EnvFile.isEntry(entry)) {
@@ -83,7 +91,7 @@ final class EnvEdits {
         return this;
     }
 
-    /** Adds the lines of files; blank lines and those that begin with # are left out. */
+    /** Adds the entries of env files, skipping blank lines and lines that begin with #. */
     EnvEdits addFiles(String flag, List<String> files) {
         for (String file : files) {
             try {

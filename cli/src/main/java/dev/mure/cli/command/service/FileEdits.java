@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Secrets or configs of a service with their changes. One is removed by its name. What is added takes the place of what has its name and
- * target, and so brings the newest content.
+ * Applies flag changes to the secrets or configs of a service. References are removed by name. An added reference
+ * replaces one with the same name and target, and so picks up the latest content.
  *
- * @param withVariable whether one may be a variable too
- * @param make a reference of an option
- * @param name of a reference
- * @param place what no two references of a name have in common
+ * @param allowsEnv true if a reference may also be exposed as an environment variable
+ * @param factory creates a reference from an option
+ * @param name returns the name of a reference
+ * @param targetKey returns a key that is unique among the references with the same name
  */
 record FileEdits<T>(boolean withVariable, Function<FileOption, T> make, Function<T, String> name,
         Function<T, String> place) implements ListFlags.Rule<T> {

@@ -4,15 +4,19 @@ import dev.mure.cli.command.Flags;
 import dev.mure.v1.FileTarget;
 
 /**
- * A value of {@code --secret} or {@code --config}: a name, or Docker's {@code source=…,target=…,uid=…,gid=…,mode=…}. What is not given is
- * left to the managers.
+ * A value of {@code --secret} or {@code --config}: a name, or Docker's {@code source=…,target=…,uid=…,gid=…,mode=…}.
+ * The managers fill in defaults for omitted fields.
  *
- * @param env empty where there is none
+ * @param env the environment variable; empty if there is none
  */
 record FileOption(String source, FileTarget target, String env) {
     private static final String EXPECTED = "a name, or source=NAME with any of target=FILE, uid=N, gid=N, mode=0400";
 
-    /** @param withVariable whether it may have {@code env} */
+    /**
+     * Parses a flag value.
+     *
+     * @param allowsEnv true if the {@code env} field is allowed
+     */
     static FileOption parse(String flag, String text, boolean withVariable) {
         if (text.indexOf('=') < 0 && text.indexOf(',') < 0 && !text.isBlank()) {
             return new FileOption(text.strip(), FileTarget.getDefaultInstance(), "");
@@ -48,7 +52,7 @@ record FileOption(String source, FileTarget target, String env) {
         return new FileOption(source, target.build(), env);
     }
 
-    /** Always octal: nobody means a decimal number here. */
+    /** Parses a file mode, always as octal, because a decimal mode is never intended. */
     private static int mode(String flag, String text, String value) {
         try {
             int mode = Integer.parseInt(value, 8);

@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What is set aside of the things that nodes declare, {@code gpu=2}: sorted by kind, each kind once. */
+/**
+ * Applies flag changes to the reservations of generic resources, such as {@code gpu=2}. The result is sorted by kind,
+ * with each kind once.
+ */
 final class GenericResourceEdits implements ListFlags.Rule<GenericResource> {
     private static final Pattern TEXT = Pattern.compile("([^=]+)=([1-9]\\d{0,8})");
 

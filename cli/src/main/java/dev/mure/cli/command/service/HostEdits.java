@@ -7,10 +7,10 @@ import dev.mure.docker.HostText;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How flags change the lines of {@code /etc/hosts}. */
+/** Applies flag changes to the extra lines of {@code /etc/hosts}. */
 final class HostEdits implements ListFlags.Rule<String> {
 
-    /** One name may have several addresses. */
+    /** Returns the changed lines. A host name may have several addresses. */
     @Override
     public List<String> change(List<String> hosts, List<String> removed, List<String> added, String removeFlag,
             String addFlag, CliEnvironment environment) {
@@ -37,7 +37,7 @@ final class HostEdits implements ListFlags.Rule<String> {
         return hosts.stream().map(HostText::print).toList();
     }
 
-    /** Both what is typed to add it and the name alone. */
+    /** True if the argument is the entry in the form in which it is added, or its host name alone. */
     private static boolean isNamed(String line, String host) {
         return HostText.print(line).equals(host) || line.substring(line.indexOf(' ') + 1).equals(host);
     }

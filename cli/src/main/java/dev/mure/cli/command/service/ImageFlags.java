@@ -12,7 +12,10 @@ import dev.mure.v1.RegistryLogin;
 import java.io.IOException;
 import java.util.Optional;
 
-/** What {@code create} and {@code update} say of the image beside its name: which one exactly, and with which login nodes get it. */
+/**
+ * The image flags of {@code create} and {@code update}: resolving the tag to a digest, and the registry login with
+ * which nodes pull the image.
+ */
 public final class ImageFlags {
     private static final String WITH_LOGIN = "--with-registry-auth";
     private static final String UNRESOLVED = "--no-resolve-image";
@@ -25,12 +28,12 @@ public final class ImageFlags {
                 .flag(UNRESOLVED, "Don't look up which image exactly the tag means now, nor check its platform.");
     }
 
-    /** Of a service that gets its image by this command. */
+    /** Returns the resolution mode for an image that this command sets. */
     public static ImageChoice choice(Flags flags) {
         return flags.isSet(UNRESOLVED) ? ImageChoice.IMAGE_CHOICE_UNSPECIFIED : ImageChoice.IMAGE_CHOICE_LOOK_UP;
     }
 
-    /** The user's login for the registry of an image, if it is to be sent. */
+    /** Returns the user's login for the image's registry, if {@code --with-registry-auth} is given. */
     static Optional<RegistryLogin> login(Flags flags, CliEnvironment environment, String image) {
         if (!flags.isSet(WITH_LOGIN)) {
             return Optional.empty();
@@ -41,7 +44,7 @@ public final class ImageFlags {
                         + ": run '" + RegistryName.loginCommand(registry) + "' first; nothing was changed")));
     }
 
-    /** What {@code docker login} keeps for a registry. */
+    /** Returns the login that {@code docker login} has stored for a registry. */
     public static Optional<RegistryLogin> storedLogin(CliEnvironment environment, String registry) {
         try {
             return DockerLogins.of(environment.variables()).find(registry)

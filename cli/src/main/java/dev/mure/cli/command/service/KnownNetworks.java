@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** The networks of the cluster: stored specs have their ids, people use their names. */
+/** Translates between the network ids in stored specs and the network names that users type. */
 record KnownNetworks(List<NetworkView> networks) {
 
     static final KnownNetworks NONE = new KnownNetworks(List.of());
 
     private static final String REMOVE = "--network-rm";
 
-    /** Asks for them if there are some in the spec. */
+    /** Fetches the networks if the spec references any. */
     static KnownNetworks of(ServiceSpec spec, Invocation invocation, Consistency consistency) {
         return spec.getTask().getNetworksCount() == 0
                 ? NONE
@@ -31,14 +31,17 @@ record KnownNetworks(List<NetworkView> networks) {
                         .getNetworksList());
     }
 
-    /** Asks for them if flags of {@code update} are about the networks of the spec. */
+    /** Fetches the networks if the flags of {@code update} change the spec's networks. */
     static KnownNetworks forUpdate(ServiceSpec spec, Invocation invocation) {
         return invocation.flags().has("--network-add") || invocation.flags().has(REMOVE)
                 ? of(spec, invocation, Consistency.CONSISTENCY_LINEARIZABLE)
                 : NONE;
     }
 
-    /** The spec with names in place of ids, or with what the user calls a network that is to go. */
+    /**
+     * Returns the spec with network names instead of ids. A network that is being removed gets the reference that the
+     * user typed.
+     */
     ServiceSpec named(ServiceSpec spec, Flags flags) {
         List<String> words = flags.values(REMOVE);
         return with(spec, target -> find(target)
@@ -47,18 +50,18 @@ record KnownNetworks(List<NetworkView> networks) {
                 .orElse(target));
     }
 
-    /** The spec with ids in place of names, in the order in which it is stored. */
+    /** Returns the spec with network ids instead of names, in the stored order. */
     ServiceSpec pinned(ServiceSpec spec) {
         return with(spec, target -> find(target).map(NamedObject::getId).orElse(target));
     }
 
-    /** The names of those that a service is in. */
+    /** Returns the names of the networks that a service is attached to. */
     List<String> namesOf(ServiceSpec spec) {
         return spec.getTask().getNetworksList().stream().map(NetworkAttachment::getTarget)
                 .map(target -> find(target).map(NamedObject::getName).orElse(target)).toList();
     }
 
-    /** As managers find one: by its id, its name, or the beginning of its id. */
+    /** Finds a network as the managers do: by id, then by name, then by id prefix. */
     private Optional<NamedObject> find(String word) {
         List<NamedObject> all = networks.stream().map(NetworkView::getNetwork).toList();
         List<NamedObject> byPrefix = all.stream().filter(network -> network.getId().startsWith(word)).toList();

@@ -7,7 +7,7 @@ import dev.mure.v1.LogDriver;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
 
-/** How the engine keeps what tasks write. Options belong to a driver, so that another one begins without any. */
+/** The flags for the log driver of tasks. Options are specific to a driver, so a new driver starts with none. */
 final class LogFlags {
     private static final String DRIVER = "--log-driver";
     private static final String OPTION = "--log-opt";

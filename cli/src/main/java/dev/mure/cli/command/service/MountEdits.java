@@ -7,10 +7,14 @@ import dev.mure.v1.Mount;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Mounts with their changes. Each has a target of its own: an added one takes the place of that which has it. */
+/** Applies flag changes to mounts. Targets are unique: an added mount replaces the one with the same target. */
 final class MountEdits implements ListFlags.Rule<Mount> {
 
-    /** @param removed targets */
+    /**
+     * Returns the changed mounts.
+     *
+     * @param removed the targets of the mounts to remove
+     */
     @Override
     public List<Mount> change(List<Mount> mounts, List<String> removed, List<String> added, String removeFlag,
             String addFlag, CliEnvironment environment) {

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Reads Docker's text for a mount: {@code type=volume,source=data,target=/data}. What belongs together is checked by the managers. */
+/**
+ * Parses Docker's mount syntax: {@code type=volume,source=data,target=/data}. The managers validate the combination of
+ * options.
+ */
 final class MountParser {
     private static final int OCTAL = 8;
     private static final String EXPECTED =
@@ -129,7 +132,7 @@ final class MountParser {
         }
     }
 
-    /** Go's words for it. */
+    /** Parses a boolean with the spellings that Go accepts. */
     private boolean truth(String value) {
         return switch (value) {
             case "1", "t", "T", "true", "TRUE", "True" -> true;
@@ -142,7 +145,10 @@ final class MountParser {
         return Flags.invalid(flag, text, expected);
     }
 
-    /** A field with a comma stands in quotes: {@code type=volume,"volume-opt=o=addr=10.0.0.1,rw",target=/data}. */
+    /**
+     * Splits the text at commas. A field that contains a comma is quoted:
+     * {@code type=volume,"volume-opt=o=addr=10.0.0.1,rw",target=/data}.
+     */
     private List<String> fields() {
         List<String> fields = new ArrayList<>();
         StringBuilder field = new StringBuilder();

@@ -8,12 +8,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/** The networks of a service with their changes. Adding one that it is in changes the aliases there. */
+/**
+ * Applies flag changes to the networks of a service. Adding a network that is already attached replaces its aliases.
+ */
 final class NetworkEdits implements ListFlags.Rule<NetworkAttachment> {
 
     private static final String EXPECTED = "the name of a network, or name=NETWORK,alias=NAME";
 
-    /** @param removed names of networks */
+    /**
+     * Returns the changed attachments.
+     *
+     * @param removed the names of the networks to remove
+     */
     @Override
     public List<NetworkAttachment> change(List<NetworkAttachment> networks, List<String> removed, List<String> added,
             String removeFlag, String addFlag, CliEnvironment environment) {

@@ -20,10 +20,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Published ports with their changes. */
+/** Applies flag changes to published ports. */
 final class PortEdits implements ListFlags.Rule<PortEntry> {
 
-    /** The list of a {@link ServiceSpec}. */
+    /** Reads and writes the ports of a {@link ServiceSpec}. */
     static final ListFlags.Place<PortEntry> IN_SPEC = new ListFlags.Place<>() {
         @Override
         public List<String> paths() {
@@ -47,10 +47,10 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
     private static final String PORT = "a port, 80 or 80/udp, or as it was published: 8080:80";
 
     /**
-     * Sorted; a port that is published already in the same way is not added again.
+     * Returns the changed ports, sorted. A port that is already published identically is not added again.
      *
-     * @param removed as {@link #unwanted} takes them
-     * @param added as {@code --publish} takes them
+     * @param removed in the syntax of {@link #matchingPorts}
+     * @param added in the syntax of {@code --publish}
      */
     @Override
     public List<PortEntry> change(List<PortEntry> ports, List<String> removed, List<String> added,
@@ -78,7 +78,7 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
         return result.stream().sorted(BY_PROTOCOL_AND_PORT).toList();
     }
 
-    /** Where a port is published: it leads to one port of the tasks. */
+    /** A published port number with its protocol, which can map to only one target port. */
     private record Binding(PortConfig.Protocol protocol, int published) {
         static Binding of(PortEntry port) {
             return new Binding(port.protocol(), port.published());
@@ -95,7 +95,10 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
         return ports.stream().map(PortEdits::name).toList();
     }
 
-    /** A bare number closes the ports with that target, as in Docker, even if another port is published under it. */
+    /**
+     * Warns of an ambiguous bare number. As in Docker, it removes the ports with that target, even if another port is
+     * published under that number.
+     */
     @Override
     public Optional<String> ambiguity(List<PortEntry> ports, String removed, String removeFlag) {
         Set<PortEntry> closed = unwanted(removeFlag, removed, ports);
@@ -117,7 +120,7 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
         return port.published() + ":" + port.target() + '/' + DockerText.of(port.protocol());
     }
 
-    /** Returns the text that removes exactly this port. */
+    /** Returns the argument that removes exactly this port. */
     private static String removal(PortEntry port) {
         if (port.onlyAt().isEmpty() && !port.clientAddressKept()) {
             return name(port);
@@ -136,15 +139,16 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
     }
 
     /**
-     * The ports that a text means: as it was published, or one of its numbers, {@code 80} or {@code 80/udp}. A number is first of all the
-     * container's port, and the published one only where no port of the container has it.
+     * Returns the ports that a removal argument matches. The argument is a full port spec, or a single number such as
+     * {@code 80} or {@code 80/udp}. A number matches target ports first, and published ports only if no target port has
+     * it.
      */
     private static Set<PortEntry> unwanted(String flag, String text, Collection<PortEntry> ports) {
         if (isWhole(text)) {
             Set<PortEntry> named = Set.copyOf(Flags.parse(flag, text, PortText::parse));
             Set<PortEntry> found = new HashSet<>();
             for (PortEntry port : ports) {
-                // The short form has no word for the mode.
+                // The short syntax cannot express the mode.
                 if (named.contains(port) || (text.indexOf('=') < 0 && named.contains(port.withMode(true)))) {
                     found.add(port);
                 }

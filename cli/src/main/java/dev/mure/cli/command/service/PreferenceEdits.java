@@ -8,7 +8,9 @@ import dev.mure.v1.SpreadOver;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a service is spread over, {@code spread=node.labels.zone}. The order counts. */
+/**
+ * Applies flag changes to placement preferences, such as {@code spread=node.labels.zone}. Their order is significant.
+ */
 final class PreferenceEdits implements ListFlags.Rule<PlacementPreference> {
     private static final String SPREAD = "spread=";
 

@@ -32,7 +32,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 
-/** A service for people: Docker's lines, tab for tab, and lines of our own for what Docker does not have. */
+/**
+ * Formats a service for {@code inspect --pretty}: Docker's exact layout, including tabs, plus lines for Mure-specific
+ * settings.
+ */
 final class PrettyService {
     private PrettyService() {}
 
@@ -71,7 +74,7 @@ final class PrettyService {
         if (spec.getTask().getPlacement().getMaxReplicas() != 0) {
             text.append("\n Max Replicas Per Node:   ").append(spec.getTask().getPlacement().getMaxReplicas());
         }
-        if (spec.hasUpdate()) { // Jobs have none.
+        if (spec.hasUpdate()) { // Jobs have no update or rollback policy.
             text.append(PolicyText.lines("UpdateConfig", "Update", spec.getUpdate()));
             text.append(PolicyText.lines("RollbackConfig", "Rollback", spec.getRollback()));
         }
@@ -161,7 +164,7 @@ final class PrettyService {
         }
     }
 
-    /** An empty line follows, as with Docker. */
+    /** Ends with an empty line, as in Docker. */
     private static void appendLogDriver(StringBuilder text, LogDriver driver) {
         text.append("\nLog Driver:");
         if (!driver.getName().isEmpty()) {
@@ -205,7 +208,7 @@ final class PrettyService {
         }
     }
 
-    /** Each word has a blank after it, the last one too. */
+    /** Appends the values, each followed by a space, including the last. */
     private static void appendWords(StringBuilder text, String heading, List<String> words) {
         if (words.isEmpty()) {
             return;
@@ -242,7 +245,7 @@ final class PrettyService {
         }
     }
 
-    /** The blank after the mode is Docker's. */
+    /** The space after the mode matches Docker's output. */
     private static void appendPorts(StringBuilder text, List<PortEntry> ports) {
         if (ports.isEmpty()) {
             return;
@@ -262,7 +265,7 @@ final class PrettyService {
         }
     }
 
-    /** Docker's lines, with its tabs and its blank at the end. */
+    /** Matches Docker's output, including its tabs and trailing space. */
     private static void appendHealth(StringBuilder text, HealthConfig health) {
         if (health.equals(HealthConfig.getDefaultInstance())) {
             return;

@@ -6,7 +6,7 @@ import dev.mure.cli.command.access.ServiceLogs;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code service}. */
+/** The {@code service} command group. */
 public final class ServiceCommands implements CommandGroup {
     @Override
     public String description() {

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure service history}: the revisions that are kept, newest first. */
+/** {@code mure service history}: lists the retained revisions, newest first. */
 final class ServiceHistory implements Command {
     @Override
     public CommandSpec spec() {

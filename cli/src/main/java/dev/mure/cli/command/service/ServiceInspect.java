@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure service inspect}. What is found is printed even if something else is not. */
+/** {@code mure service inspect}. Prints the services that exist, even if others are not found. */
 final class ServiceInspect implements Command {
     @Override
     public CommandSpec spec() {
@@ -56,7 +56,7 @@ final class ServiceInspect implements Command {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }
-                // With a revision it may be that which is unknown; the manager's words tell.
+                // With --revision, the revision may be what is missing; the manager's message distinguishes the two.
                 errors.add(revision == 0 ? "no such service: " + name : e.getMessage());
             }
         }

@@ -11,11 +11,11 @@ import dev.mure.docker.DockerText;
 import dev.mure.v1.ServiceView;
 import java.util.List;
 
-/** Services as {@code service ls} and {@code stack services} list them. */
+/** The service table shared by {@code service ls} and {@code stack services}. */
 public final class ServiceListing {
     private ServiceListing() {}
 
-    /** Prints them as {@code --format} and {@code --quiet} say. */
+    /** Prints the services according to {@code --format} and {@code --quiet}. */
     public static ExitCode print(List<ServiceView> services, Invocation invocation) {
         Flags flags = invocation.flags();
         services.sort((left, right) -> NaturalOrder.compare(left.getSpec().getName(), right.getSpec().getName()));
@@ -39,7 +39,7 @@ public final class ServiceListing {
         return FormatFlags.print(listing, invocation);
     }
 
-    /** While nothing is wrong the table is Docker's. */
+    /** True if any service has an error; otherwise the table has only Docker's columns. */
     private static boolean hasTrouble(List<ServiceView> services) {
         for (ServiceView service : services) {
             if (!service.getTrouble().isEmpty()) {
@@ -58,7 +58,10 @@ public final class ServiceListing {
         };
     }
 
-    /** Docker's words, which leave the most on a node out where a job has more to say. */
+    /**
+     * Formats the replica count like Docker, which omits the per-node maximum for jobs and shows their completions
+     * instead.
+     */
     private static String replicas(ServiceView service) {
         String running = service.getRunningTasks() + "/" + service.getDesiredTasks();
         int perNode = service.getSpec().getTask().getPlacement().getMaxReplicas();

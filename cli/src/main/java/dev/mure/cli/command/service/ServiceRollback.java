@@ -34,9 +34,9 @@ final class ServiceRollback implements Command {
     }
 
     /**
-     * Takes a service back and follows that; with {@code --plan} only says what that would do.
+     * Rolls a service back and follows the rollback; with {@code --plan}, only prints the plan.
      *
-     * @param toRevision 0 = the newest stable one with another spec than the current one
+     * @param toRevision 0 for the newest stable revision whose spec differs from the current one
      */
     static ExitCode rollBack(Invocation invocation, String service, long toRevision) {
         RollbackServiceRequest.Builder request =

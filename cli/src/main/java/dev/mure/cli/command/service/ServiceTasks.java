@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure service ps}: per slot the task that stands for it, and under it what it replaced. */
+/** {@code mure service ps}: lists the current task of each slot, followed by the tasks that it replaced. */
 final class ServiceTasks implements Command {
     @Override
     public CommandSpec spec() {

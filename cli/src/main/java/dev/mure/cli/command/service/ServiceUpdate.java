@@ -56,7 +56,8 @@ final class ServiceUpdate implements Command {
             return ServiceRollback.rollBack(invocation, service, 0);
         }
         long ifRevision = flags.has("--if-revision") ? flags.number("--if-revision") : 0;
-        // Once before anything is sent, so that wrong flags are told even if no manager can be reached.
+        // Parse the flags once before sending anything, so that usage errors are reported even if no manager is
+        // reachable.
         SpecFlags.forUpdate(flags, ServiceSpec.getDefaultInstance(), invocation.environment());
         ServiceUpdater.Change change = new ServiceUpdater.Change() {
             @Override
@@ -104,7 +105,10 @@ final class ServiceUpdate implements Command {
         return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    /** The second try of an update ends as the first did. Who only removes what is not there has what was asked for. */
+    /**
+     * Reports that the rollout stays paused. A retried update exits with the same code as the first attempt, except
+     * that removing only absent entries counts as success.
+     */
     private static ExitCode stayPaused(Invocation invocation, String service, Rollout rollout) {
         Flags flags = invocation.flags();
         invocation.err().append("mure: nothing was changed, and the rollout stays paused (")

@@ -22,27 +22,27 @@ import dev.mure.v1.UpdateServiceResponse;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Reads a service, changes its spec and writes it back; begins again when somebody else was quicker. */
+/** Updates a service's spec by read-modify-write, and retries when a concurrent update causes a version conflict. */
 final class ServiceUpdater {
-    /** How long a change waits for its turn while others change the same service. */
+    /** Maximum time to retry while other clients change the same service. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int SHORTEST_PAUSE_MILLIS = 20;
     private static final int MOST_DOUBLINGS = 5;
 
-    /** What is changed. Called again with a newer spec when somebody else was quicker. */
+    /** A change to a spec. Applied again to the newer spec after a version conflict. */
     @FunctionalInterface
     interface Change {
         ServiceSpec apply(ServiceSpec current);
 
-        /** Adds what does not belong to the spec. */
+        /** Sets the request fields that are not part of the spec. */
         default void complete(UpdateServiceRequest.Builder request) {}
     }
 
     /**
-     * A change of a service as it was read.
+     * An update prepared from one read of a service.
      *
-     * @param index state index at which it was read
-     * @param request that would make the change
+     * @param index the state index of the read
+     * @param request the request that would apply the change
      */
     record Planned(ServiceView before, long index, UpdateServiceRequest request) {
         boolean changesNothing() {
@@ -50,7 +50,10 @@ final class ServiceUpdater {
                     && request.getImageChoice() != ImageChoice.IMAGE_CHOICE_LOOK_UP;
         }
 
-        /** Brings a login, where the rollout is paused because nodes did not get the image. */
+        /**
+         * True if the request supplies a registry login while the rollout is paused because nodes could not pull the
+         * image.
+         */
         boolean mendsPause() {
             Rollout rollout = before.getRollout();
             return request.hasRegistryLogin() && rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
@@ -59,40 +62,40 @@ final class ServiceUpdater {
     }
 
     /**
-     * A change that was made.
+     * The result of an update.
      *
-     * @param before the service as it was
-     * @param sent false if there was nothing to change, so that no manager was asked
+     * @param before the service before the update
+     * @param sent false if there was nothing to change, so no update request was sent
      */
     record Made(ServiceView before, boolean sent, UpdateServiceResponse response) {}
 
     private ServiceUpdater() {}
 
     /**
-     * Makes a change. If it leaves the spec as it is nothing is sent, because managers take an equal spec for the wish to resume a paused
-     * rollout.
+     * Applies a change. Sends nothing if the spec stays the same, because managers treat an identical spec as a request
+     * to resume a paused rollout.
      *
-     * @param ifRevision number that the current revision must have; 0 = any
+     * @param ifRevision the required number of the current revision; 0 for any
      */
     static Made make(Invocation invocation, String service, Change change, long ifRevision) {
         return make(invocation, service, change, ifRevision, Pause.KEPT);
     }
 
-    /** Changes how many tasks there are, which never resumes a rollout. */
+    /** Changes the number of tasks, which never resumes a rollout. */
     static Made scale(Invocation invocation, String service, Change change) {
         return make(invocation, service, change, 0, Pause.UNTOUCHED);
     }
 
-    /** Sends the spec as it is, which resumes a paused rollout. */
+    /** Sends the spec unchanged, which resumes a paused rollout. */
     static Made resume(Invocation invocation, String service, long ifRevision) {
         return make(invocation, service, current -> current, ifRevision, Pause.ENDED);
     }
 
-    /** What becomes of a paused rollout. */
+    /** The effect of an update on a paused rollout. */
     private enum Pause {
-        /** The change is none that could end it, whatever the managers know. */
+        /** The change cannot resume the rollout, whichever version the managers run. */
         UNTOUCHED,
-        /** Managers are asked to keep it. */
+        /** The request sets the flag that keeps the rollout paused. */
         KEPT,
         ENDED
     }
@@ -122,13 +125,13 @@ final class ServiceUpdater {
         }
     }
 
-    /** By chance, so that scripts which all begin at once don't meet again and again. */
+    /** Returns an exponential backoff with jitter, so that scripts that start concurrently do not keep colliding. */
     private static Duration pauseAfter(int tries) {
         int longest = SHORTEST_PAUSE_MILLIS << Math.min(tries, MOST_DOUBLINGS);
         return Duration.ofMillis(ThreadLocalRandom.current().nextInt(1, longest + 1));
     }
 
-    /** The change of the service as it is at the moment. */
+    /** Reads the service and prepares the update for its current spec. */
     static Planned read(Invocation invocation, String service, Change change, long ifRevision) {
         GetServiceResponse read =
                 invocation.client().call(GetServiceRequest.newBuilder().setService(service).build(),

@@ -23,7 +23,10 @@ import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The flags that {@code create} and {@code update} share, and what each sets in a service's spec. What is not given stays. */
+/**
+ * The flags that {@code create} and {@code update} share, and their effect on a service's spec. Fields whose flags are
+ * not given stay unchanged.
+ */
 final class SpecFlags {
     /** The schema's upper bound. */
     static final int MAX_REPLICAS = 100_000;
@@ -33,7 +36,7 @@ final class SpecFlags {
 
     private SpecFlags() {}
 
-    /** What only Windows has. */
+    /** Docker's flags that apply only to Windows containers. */
     private static final List<UnsupportedFlag> FOREIGN = List.of(
             new UnsupportedFlag("--isolation", true, List.of("", "default"), "it is for containers of Windows"),
             new UnsupportedFlag("--credential-spec", true, List.of(""), "it is for containers of Windows"));
@@ -102,16 +105,16 @@ final class SpecFlags {
     }
 
     /**
-     * Sets how many tasks a service has, or how often a job is to get done.
+     * Sets the replicas of a service, or the total completions of a job.
      *
-     * @param objection of services that have one task on each node
+     * @param globalModeError supplies the exception for a global service or job, which cannot be scaled
      */
     static void scale(ServiceSpec.Builder spec, int replicas, Supplier<RuntimeException> objection) {
         switch (spec.getModeCase()) {
             case REPLICATED, MODE_NOT_SET -> spec.getReplicatedBuilder().setReplicas(replicas);
             case REPLICATED_JOB -> {
                 ReplicatedJobMode.Builder job = spec.getReplicatedJobBuilder();
-                // All at a time stay all.
+                // A job that runs all its tasks concurrently continues to do so.
                 if (job.getMaxConcurrent() == job.getTotalCompletions()) {
                     job.clearMaxConcurrent();
                 }
@@ -121,7 +124,7 @@ final class SpecFlags {
         }
     }
 
-    /** The spec that {@code create} asks for. */
+    /** Builds the spec for {@code create}. */
     static ServiceSpec forCreate(Flags flags, String name, CliEnvironment environment) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName(name);
         String mode = flags.value("--mode");
@@ -142,7 +145,7 @@ final class SpecFlags {
         return complete(spec);
     }
 
-    /** How a service is reached is left out while it is as usual, as managers have it. */
+    /** Builds the spec, omitting an endpoint spec that has only defaults, as the managers do. */
     private static ServiceSpec complete(ServiceSpec.Builder spec) {
         EndpointSpec endpoint = spec.getEndpoint();
         return endpoint.getPortsCount() == 0 && endpoint.getMode() != EndpointSpec.Mode.DNSRR
@@ -151,7 +154,7 @@ final class SpecFlags {
                         : spec.build();
     }
 
-    /** The spec that {@code update} asks for. */
+    /** Builds the new spec for {@code update}. */
     static ServiceSpec forUpdate(Flags flags, ServiceSpec current, CliEnvironment environment) {
         ServiceSpec.Builder spec = current.toBuilder();
         apply(flags, spec);
@@ -165,7 +168,7 @@ final class SpecFlags {
         if (image != null) {
             container.setImage(image);
             if (task.getPlacement().getPlatformsCount() > 0) {
-                // Docker's client has put the platforms of the previous image there.
+                // The Docker CLI stored the platforms of the previous image there.
                 task.getPlacementBuilder().clearPlatforms();
             }
         }

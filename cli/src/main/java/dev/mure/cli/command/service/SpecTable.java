@@ -8,13 +8,16 @@ import dev.mure.cli.command.ListFlags;
 import dev.mure.docker.ShellWords;
 import java.util.List;
 
-/** The flags that set a field of a service's spec, one row each. What is said here is all that the command line has to know of a field. */
+/**
+ * The table of flags that set a field of a service's spec, one row per flag. A row is all that the CLI needs to support
+ * a field.
+ */
 final class SpecTable {
     private static final long LEAST_NANO_CPUS = 1_000_000;
     private static final long LEAST_MEMORY_BYTES = 4L << 20;
     private static final String UNLIMITED = "-1";
 
-    /** Of {@code create} and {@code update}. */
+    /** The single-value flags of {@code create} and {@code update}. */
     static final List<FieldFlag> FIELDS = List.of(
             FieldFlag.of("-w", "--workdir", "PATH", "Working directory inside the container.", "task.container.dir"),
             FieldFlag.of("-u", "--user", "USER[:GROUP]", "User that the task runs as.", "task.container.user"),
@@ -84,7 +87,7 @@ final class SpecTable {
                             + " the address of each task. Default vip.",
                     "endpoint.mode"));
 
-    /** Of {@code create}; {@code update} has {@code --…-add} and {@code --…-rm} for each. */
+    /** The list flags of {@code create}; {@code update} has {@code --…-add} and {@code --…-rm} for each. */
     static final List<ListFlags<?>> LISTS = List.of(
             new ListFlags<>("-e", "--env", "KEY=VALUE", "KEY", "an environment variable",
                     "KEY alone takes the value that it has here.", "task.container.env",
@@ -143,7 +146,7 @@ final class SpecTable {
         return group(list.place().paths().getFirst());
     }
 
-    /** Where a flag stands in the help, by what it sets. */
+    /** Returns the help group of a flag, based on the field that it sets. */
     static String group(String path) {
         if (path.startsWith("task.resources.")) {
             return "Resources";

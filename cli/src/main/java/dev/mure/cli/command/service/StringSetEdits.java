@@ -5,7 +5,7 @@ import dev.mure.cli.process.CliEnvironment;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Texts that are in a list once or not at all. */
+/** Applies flag changes to a list of strings without duplicates. */
 final class StringSetEdits implements ListFlags.Rule<String> {
 
     @Override

@@ -11,7 +11,9 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Limits of a task's processes, {@code nofile=1024:2048}: sorted by name, each name once. */
+/**
+ * Applies flag changes to ulimits, such as {@code nofile=1024:2048}. The result is sorted by name, with each name once.
+ */
 final class UlimitEdits implements ListFlags.Rule<Ulimit> {
     private static final Pattern TEXT = Pattern.compile("([a-z]+)=(-1|\\d{1,18})(?::(-1|\\d{1,18}))?");
 

@@ -1,4 +1,4 @@
-/** {@code mure service …}: create, look at, change and remove services. */
+/** {@code mure service …}: creates, inspects, updates and removes services. */
 @NullMarked
 package dev.mure.cli.command.service;
 

@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Which compose files a command reads. */
+/** The flags that select the compose files that a command reads. */
 final class ComposeFlags {
 
-    /** In the order in which Docker Compose looks for them. */
+    /** The default file names, in Docker Compose's search order. */
     private static final List<String> USUAL =
             List.of("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml");
 
-    /** Compose lays the first of these over a file that it found by itself. */
+    /** Compose merges the first of these that exists over a default file. */
     private static final List<String> OVERRIDES = List.of("compose.override.yml", "compose.override.yaml",
             "docker-compose.override.yml", "docker-compose.override.yaml");
 
@@ -37,7 +37,9 @@ final class ComposeFlags {
                 .list("--profile", "NAME", "Also the services of that profile. May be repeated.");
     }
 
-    /** Reads the files, makes something of them, and prints what has no effect. */
+    /**
+     * Loads the compose project, applies the function to it, and prints warnings about settings that have no effect.
+     */
     static <T> T read(Invocation invocation, boolean interpolate, Function<ComposeProject, T> use) {
         Flags flags = invocation.flags();
         List<String> files = files(flags);
@@ -58,13 +60,16 @@ final class ComposeFlags {
         }
     }
 
-    /** Returns a warning if Compose would read an override file too. It usually holds development settings, so it is not deployed unasked. */
+    /**
+     * Returns a warning if Compose would also read an override file. Such a file usually holds development settings, so
+     * it is deployed only when named explicitly.
+     */
     static List<String> unreadOverride(Path directory, String file) {
         return OVERRIDES.stream().filter(name -> Files.isRegularFile(directory.resolve(name))).limit(1)
                 .map(name -> name + " is not read: to include it, add -c " + file + " -c " + name).toList();
     }
 
-    /** Docker also takes several with commas between them. */
+    /** Returns the compose files. Like Docker, also accepts a comma-separated list. */
     private static List<String> files(Flags flags) {
         if (flags.has("--compose-file")) {
             return flags.values("--compose-file").stream()

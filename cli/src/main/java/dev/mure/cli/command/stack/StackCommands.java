@@ -6,7 +6,7 @@ import dev.mure.cli.command.access.ServiceLogs;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code stack}. */
+/** The {@code stack} command group. */
 public final class StackCommands implements CommandGroup {
     @Override
     public String description() {

@@ -35,14 +35,14 @@ final class StackDeploy implements Command {
 
     private static final String RESOLVE = "--resolve-image";
 
-    /** What the files say, and where. */
+    /** The stack spec, with the compose project that maps it back to locations in the files. */
     private record Application(ComposeProject project, StackSpec stack) {
 
         String placed(String line) {
             return project.placed(stack.getName(), line);
         }
 
-        /** Returns the manager's warnings, without those that the same checks have given here already. */
+        /** Returns the manager's warnings, except those that the same validation has already printed locally. */
         List<String> news(List<String> warnings) {
             Set<String> printed = stack.getServicesList().stream().map(StackService::getSpec)
                     .flatMap(spec -> SpecValidation.warnings(spec).stream()
@@ -98,7 +98,10 @@ final class StackDeploy implements Command {
         };
     }
 
-    /** Most applications also have public images, so a registry without a login is no fault. */
+    /**
+     * Adds the stored registry logins. A registry without a login is not an error, because most applications also use
+     * public images.
+     */
     private static StackSpec withLogins(StackSpec stack, Invocation invocation) {
         Map<String, Optional<RegistryLogin>> logins = new HashMap<>();
         StackSpec.Builder with = stack.toBuilder();

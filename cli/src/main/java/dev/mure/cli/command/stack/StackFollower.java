@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Shows how a stack is changed, service by service, until that is over. */
+/** Shows the progress of a stack deployment or rollback, per service, until it ends. */
 final class StackFollower {
     private static final Duration LOOK = Duration.ofMillis(300);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -46,16 +46,15 @@ final class StackFollower {
     }
 
     /**
-     * After a deployment.
+     * Follows a deployment.
      *
-     * @param warnings those that were printed already
+     * @param warnings the warnings that have already been printed
      */
     ExitCode deployed(long rolloutIndex, List<String> warnings) {
         warned.addAll(warnings);
         return follow(rolloutIndex, false);
     }
 
-    /** After a rollback. */
     ExitCode takenBack(long rolloutIndex) {
         return follow(rolloutIndex, true);
     }
@@ -72,12 +71,12 @@ final class StackFollower {
                 });
     }
 
-    /** Prints each warning once, also with {@code --quiet}. */
+    /** Prints each warning once, even with {@code --quiet}. */
     private void warn(StackView stack) {
         List<String> news = unprinted(stack);
         if (!news.isEmpty()) {
             if (terminal) {
-                // Progress is drawn again below.
+                // Clear the progress; it is redrawn below the warnings.
                 screen.show(List.of());
             }
             invocation.out().flush();
@@ -107,7 +106,10 @@ final class StackFollower {
         }
     }
 
-    /** Managers that are away are waited for; and to end with "nothing was changed" would be wrong by now. */
+    /**
+     * Fetches the stack, retrying while the managers are unreachable. A timeout is reported as lost contact, because
+     * "nothing was changed" is no longer true.
+     */
     private StackView look() {
         TimeSource time = invocation.environment().time();
         long since = time.nanoTime();
@@ -180,7 +182,7 @@ final class StackFollower {
             screen.show(lines);
             return;
         }
-        // A time that runs down is no news.
+        // A countdown alone is not a change worth printing.
         List<String> news = lines.stream().map(line -> TIME.matcher(line).replaceAll("")).toList();
         for (int i = 0; i < lines.size(); i++) {
             if (!shown.contains(news.get(i))) {

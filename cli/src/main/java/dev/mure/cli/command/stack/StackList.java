@@ -40,7 +40,7 @@ final class StackList implements Command {
         for (StackView stack : response.getStacksList()) {
             eventful |= !StackText.state(stack).isEmpty();
         }
-        // While nothing is to be told the table is Docker's.
+        // The table has only Docker's columns unless a stack has a state to report.
         Listing listing = new Listing(List.of(new Listing.Column("Name", "NAME"),
                 new Listing.Column("Services", "SERVICES"), new Listing.Column("State", "STATE", eventful)));
         for (StackView stack : response.getStacksList()) {

@@ -10,11 +10,11 @@ import dev.mure.v1.StackView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What becomes of a stack, in words. */
+/** Formats the state and the changes of a stack. */
 final class StackText {
     private StackText() {}
 
-    /** Empty while there is nothing to tell. */
+    /** Returns the stack's rollout state; empty if there is nothing to report. */
     static String state(StackView stack) {
         String why = ": " + stack.getMessage().replace('\n', ' ');
         return switch (stack.getState()) {
@@ -27,7 +27,7 @@ final class StackText {
         };
     }
 
-    /** A line for a service while the stack is under way. */
+    /** Returns the progress line of a service during a deployment or rollback. */
     static String of(StackServiceView service) {
         String message = service.getMessage().replace('\n', ' ');
         String tasks =
@@ -40,13 +40,13 @@ final class StackText {
         };
     }
 
-    /** Says so in Docker's words, and as there it is no failure to look. */
+    /** Reports an empty stack with Docker's message. As in Docker, this is not a failure. */
     static ExitCode nothingIn(String stack, Invocation invocation) {
         invocation.err().append("Nothing found in stack: ").append(stack).append('\n');
         return ExitCode.OK;
     }
 
-    /** What is being done, as Docker says it. */
+    /** Describes a change in progress, with Docker's wording. */
     static String doing(StackChange change) {
         return switch (change.getEffect()) {
             case CREATED -> "Creating ";
@@ -56,7 +56,9 @@ final class StackText {
         } + change.getKind() + " " + change.getName();
     }
 
-    /** Follows the name of a service that the active part of the files does not name. */
+    /**
+     * Returns the remark that follows the name of a service that the active part of the compose files does not define.
+     */
     static String remark(StackChange change, String ifInNoFile) {
         if (!change.getReason().isEmpty()) {
             return " (" + change.getReason() + ")";
@@ -64,7 +66,7 @@ final class StackText {
         return change.getEffect() == StackChange.Effect.LEFT ? ifInNoFile : "";
     }
 
-    /** What would be done, and below it why. */
+    /** Describes a planned change, followed by the differences that cause it. */
     static List<String> planned(StackChange change) {
         String effect = switch (change.getEffect()) {
             case CREATED -> "new";

@@ -1,4 +1,4 @@
-/** Applications as one: the noun {@code stack}. */
+/** The {@code stack} commands, which manage the services of an application as a unit. */
 @NullMarked
 package dev.mure.cli.command.stack;
 

@@ -5,7 +5,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.v1.SetCertificateLifetimeRequest;
 import dev.mure.v1.SetCertificateLifetimeResponse;
 
-/** The flag {@code --cert-expiry}. */
+/** Applies the {@code --cert-expiry} flag. */
 final class CertificateLifetime {
     private CertificateLifetime() {}
 

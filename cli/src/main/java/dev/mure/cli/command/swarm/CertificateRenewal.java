@@ -22,17 +22,21 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * {@code mure swarm client-certificate --renew}. Managers are asked each time, also when it is not due: so a timer that can't work fails on its
- * first day.
+ * {@code mure swarm client-certificate --renew}. Calls the managers on every run, even if renewal is not due, so that a
+ * misconfigured timer fails on its first day.
  */
 final class CertificateRenewal {
 
-    /** Two copies of one certificate may end at times that were rounded differently. */
+    /** Tolerance for comparing expiry times, which may be rounded differently in two copies of one certificate. */
     private static final Duration ROUNDING = Duration.ofSeconds(1);
 
     private CertificateRenewal() {}
 
-    /** @param path what {@code --output} or {@code --docker} wrote */
+    /**
+     * Renews the certificate.
+     *
+     * @param path the file or directory that {@code --output} or {@code --docker} wrote
+     */
     static ExitCode run(Invocation invocation, Path path) {
         Optional<DockerCertDirectory> docker = Optional.of(path).filter(Files::isDirectory).map(DockerCertDirectory::new);
         try {

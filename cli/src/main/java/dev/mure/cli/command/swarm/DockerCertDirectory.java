@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 
-/** A client certificate in the three files that Docker's client wants, in a directory of their own. */
+/** A directory that holds a client certificate as the three files that the Docker CLI expects. */
 record DockerCertDirectory(Path path) {
 
     private static final String AUTHORITY = "ca.pem";
@@ -26,7 +26,10 @@ record DockerCertDirectory(Path path) {
         return new DockerCertDirectory(Path.of(text).toAbsolutePath().normalize());
     }
 
-    /** Makes the directory, before anything is asked for that would be lost without it. */
+    /**
+     * Creates and checks the directory. Called before the certificate is requested, because it would be lost if it
+     * could not be written.
+     */
     void prepare() {
         try {
             if (!Files.isDirectory(path)) {
@@ -63,7 +66,7 @@ record DockerCertDirectory(Path path) {
                 TextFile.read(path.resolve(KEY)));
     }
 
-    /** What to type next, here or where the directory was brought to. */
+    /** Returns the commands for using the certificate, on this host or on one that the directory is copied to. */
     String nextSteps(String manager) {
         String endpoint = "host=tcp://" + manager + ',' + field("ca", AUTHORITY) + ',' + field("cert", CERTIFICATE)
                 + ',' + field("key", KEY);
@@ -79,7 +82,7 @@ record DockerCertDirectory(Path path) {
                 """.formatted(path, manager, ShellQuoting.quoted(path.toString()), ShellQuoting.quoted(endpoint));
     }
 
-    /** Docker reads the endpoint as a line of comma-separated values. */
+    /** Formats one field of the endpoint, which Docker parses as a CSV line. */
     private String field(String key, String file) {
         String text = key + '=' + path.resolve(file);
         return text.indexOf(',') < 0 && text.indexOf('"') < 0 ? text : '"' + text.replace("\"", "\"\"") + '"';

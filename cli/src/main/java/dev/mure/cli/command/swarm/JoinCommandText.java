@@ -2,17 +2,17 @@ package dev.mure.cli.command.swarm;
 
 import dev.mure.v1.GetJoinTokenResponse;
 
-/** The command with which another machine joins. */
+/** Builds the command with which another host joins the cluster. */
 final class JoinCommandText {
 
     private JoinCommandText() {}
 
-    /** On machines that have the package. */
+    /** Returns the command for hosts that have the package installed. */
     static String byService(GetJoinTokenResponse answer) {
         return "mure swarm join --token " + answer.getToken() + ' ' + address(answer);
     }
 
-    /** On any machine, for as long as the process runs. */
+    /** Returns the command for any host, which is then a node for as long as the process runs. */
     static String byProcess(GetJoinTokenResponse answer, String role) {
         return (role.equals("worker") ? "mure agent --runtime docker" : "mure manager") + " --join " + address(answer)
                 + " --token " + answer.getToken();

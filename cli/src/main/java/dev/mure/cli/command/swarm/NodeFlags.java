@@ -5,7 +5,7 @@ import dev.mure.cli.command.Flags;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a user says of a machine that becomes a node, handed on to its manager and agent. */
+/** The flags that configure a new node, translated into options for its manager and agent. */
 final class NodeFlags {
 
     private NodeFlags() {}
@@ -45,7 +45,10 @@ final class NodeFlags {
         return name == null ? List.of() : List.of("--name", word("--name", name));
     }
 
-    /** They go into a file in which blanks, quotes and the like have a meaning. */
+    /**
+     * Validates a value that is written to an environment file, where spaces, quotes and similar characters are
+     * special.
+     */
     private static String word(String flag, String value) {
         if (!value.matches("[A-Za-z0-9._:\\[\\]-]+")) {
             throw Flags.invalid(flag, value, "letters, digits and ._-:");

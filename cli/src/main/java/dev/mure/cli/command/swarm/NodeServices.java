@@ -12,28 +12,34 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 
-/** The services that a package of Mure installs: a manager and an agent, which make this machine a node of a cluster. */
+/**
+ * Controls the systemd services that the Mure package installs: a manager and an agent, which make this host a cluster
+ * node.
+ */
 final class NodeServices {
 
     static final String MANAGER = "mure-manager.service";
     static final String AGENT = "mure-agent.service";
-    /** Whoever asks there has the agent started. */
+    /** Socket unit that starts the agent on the first connection. */
     private static final String AGENT_SOCKET = "mure-agent.socket";
 
-    /** Calls other programs. */
+    /** Runs external commands. */
     interface Programs {
 
-        /** What a program did. */
+        /** The exit code and output of a command. */
         record Result(int exitCode, String output) {}
 
-        /** Runs it to its end, and answers with all that it wrote. */
+        /** Runs a command to completion and returns all its output. */
         Result run(String... command) throws IOException, InterruptedException;
     }
 
     private static final String UNIT = "usr/lib/systemd/system/" + MANAGER;
     private static final String DATA = "var/lib/mure";
     private static final String SETTINGS = "etc/mure";
-    /** In memory, and gone after the first start: a token and `--init` are of no use later. */
+    /**
+     * Directory in memory that is deleted after the first start, because a token and {@code --init} are not needed
+     * later.
+     */
     private static final String FIRST = "run/mure-first";
 
     private static final Duration TASKS_END = Duration.ofMinutes(1);
@@ -42,7 +48,11 @@ final class NodeServices {
     private final Path root;
     private final Programs programs;
 
-    /** @param root the file system that they are in */
+    /**
+     * Creates the controller.
+     *
+     * @param root the root of the file system in which the services are installed
+     */
     NodeServices(Path root, Programs programs) {
         this.root = root;
         this.programs = programs;
@@ -61,7 +71,7 @@ final class NodeServices {
         return Files.exists(root.resolve(UNIT));
     }
 
-    /** Refuses in one line what can't work, before anything is changed. */
+    /** Fails with a one-line message, before anything is changed, if this host cannot become a new node. */
     void requireFresh() {
         if (!areInstalled()) {
             throw failure(
@@ -79,11 +89,11 @@ final class NodeServices {
     }
 
     /**
-     * Starts both, now and whenever the machine starts, and waits until the node is ready. If that fails nothing is left of it.
+     * Starts both services, enables them at boot, and waits until the node is ready. Leaves nothing behind on failure.
      *
-     * @param manager options of each start of the manager
-     * @param first those of its first start
-     * @param token for the first start; empty if none is needed
+     * @param managerOptions the options for every start of the manager
+     * @param firstStartOptions the additional options for its first start
+     * @param token the join token for the first start; empty if none is needed
      */
     void start(List<String> manager, List<String> first, String token, List<String> agent) {
         try {
@@ -118,17 +128,20 @@ final class NodeServices {
         }
     }
 
-    /** Whether this machine's manager has its door open: else the node is a worker. */
+    /** True if this host's manager is serving its socket; otherwise the node is a worker. */
     boolean manages() {
         return Files.exists(root.resolve("run/mure/mure.sock"));
     }
 
-    /** Whether 'mure swarm init' or 'join' started them here. */
+    /** True if {@code mure swarm init} or {@code join} started the services on this host. */
     boolean makeANode() {
         return Files.exists(root.resolve(SETTINGS).resolve("agent.env"));
     }
 
-    /** The node has left: its services don't start again. An agent ends by itself when its tasks have. */
+    /**
+     * Disables the services after the node has left. First waits for the agent, which exits by itself once its tasks
+     * have terminated.
+     */
     void stop() {
         try {
             Deadline deadline = Deadline.in(TASKS_END);
@@ -169,7 +182,7 @@ final class NodeServices {
         }
     }
 
-    /** What the program itself said at its end, else what systemd says. */
+    /** Returns the service's own last error message, or else systemd's. */
     private String reason(String unit, String said) throws IOException, InterruptedException {
         return programs.run("journalctl", "--unit", unit, "--lines", "50", "--output", "cat", "--no-pager")
                 .output()

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Waits until the cluster's root is replaced, and shows how that goes. */
+/** Shows the progress of a root rotation until it completes. */
 final class RootRotationFollower {
     private static final Duration LOOK = Duration.ofMillis(200);
 
@@ -27,10 +27,10 @@ final class RootRotationFollower {
     }
 
     /**
-     * Returns when the old root is gone.
+     * Returns when the old root is no longer trusted.
      *
-     * @return the new root; empty if the managers don't answer any more, for the client certificate of this command has gone with the
-     *         old one
+     * @return the new root; empty if the managers now reject this command, because its client certificate became
+     *     invalid with the old root
      */
     Optional<RootView> follow() {
         return DetachNotice.show(invocation.environment(), "mure swarm status", this::watch);
@@ -49,7 +49,8 @@ final class RootRotationFollower {
             }
             return Optional.of(root);
         } catch (CommandException e) {
-            // They have just taken the order to replace it: nothing else can have made them refuse us since.
+            // The managers have just accepted the rotation request, so nothing else can be the reason for a rejection
+            // now.
             if (e.exitCode() == ExitCode.FAILURE) {
                 return Optional.empty();
             }
@@ -74,7 +75,7 @@ final class RootRotationFollower {
         return root -> lines.show(RootRotationText.progress(root, columns));
     }
 
-    /** For files and pipes: a line when it says something new. */
+    /** Prints each distinct line once, for files and pipes. */
     private void printNews(RootView root) {
         for (String line : RootRotationText.progress(root, 0)) {
             if (!printed.contains(line)) {

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/** How the replacement of the root goes, in Docker's words where it has some. */
+/** Formats the progress of a root rotation, with Docker's wording where it exists. */
 final class RootRotationText {
     private static final int BAR = 50;
     private static final int MOST_NAMES = 5;
@@ -20,9 +20,9 @@ final class RootRotationText {
     private RootRotationText() {}
 
     /**
-     * A line each.
+     * Returns the progress lines.
      *
-     * @param columns room for them; without enough of it, or with 0, there are no bars
+     * @param columns the available width; the bars are omitted if it is 0 or too small
      */
     static List<String> progress(RootView root, int columns) {
         List<String> lines = new ArrayList<>();
@@ -36,7 +36,7 @@ final class RootRotationText {
         return lines;
     }
 
-    /** One line while it is under way. */
+    /** Returns a one-line summary of a rotation in progress. */
     static String summary(RootView root) {
         return "a new root takes the place of the old one: " + root.getNodesDone() + " of " + root.getNodes()
                 + " nodes have certificates of it"

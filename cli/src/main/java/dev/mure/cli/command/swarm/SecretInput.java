@@ -10,13 +10,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
 
-/** A secret that the user types, unseen, or that comes through standard input. */
+/** Reads a secret from the terminal without echo, or from standard input. */
 final class SecretInput {
     private static final int MAX_BYTES = 4096;
 
     private SecretInput() {}
 
-    /** From the terminal, else the first line of standard input; empty at the end of input. */
+    /** Reads from the terminal if there is one, otherwise the first line of standard input; empty at end of input. */
     static String ask(String prompt, InputStream in) {
         Optional<Console> terminal =
                 Optional.ofNullable(System.console()).filter(console -> in.equals(System.in) && console.isTerminal());
@@ -31,7 +31,7 @@ final class SecretInput {
         }
     }
 
-    /** Reads no further, since who writes may wait for the command before it ends. */
+    /** Reads only the first line, because the writer may wait for this command before it closes the stream. */
     static String firstLine(InputStream in) throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int next = in.read(); next >= 0 && next != '\n' && line.size() < MAX_BYTES; next = in.read()) {

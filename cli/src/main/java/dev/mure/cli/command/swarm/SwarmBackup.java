@@ -26,12 +26,15 @@ import java.time.Duration;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure swarm backup}: the whole state in one file. A manager that breaks off makes it begin anew with the next. */
+/**
+ * {@code mure swarm backup}: saves the whole state in one file. If the stream from a manager breaks, starts over with
+ * the next manager.
+ */
 final class SwarmBackup implements Command {
-    /** Without a whole backup for longer, there is no more hope; one that is under way may take as long as it goes on. */
+    /** Time after which no new attempt starts. An attempt in progress may continue for as long as it receives data. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration PAUSE = Duration.ofMillis(200);
-    /** A stream that is silent for longer is broken. */
+    /** A stream that is idle for longer is considered broken. */
     private static final Duration SILENCE = Duration.ofSeconds(15);
 
     private final PassphrasePrompt prompt;
@@ -125,10 +128,10 @@ final class SwarmBackup implements Command {
     }
 
     /**
-     * Saves what one stream brings.
+     * Saves the backup from one stream.
      *
-     * @throws IOException if the stream broke
-     * @throws CommandException if the file can't be written
+     * @throws IOException if the stream breaks
+     * @throws CommandException if the file cannot be written
      */
     private BackupHeader save(MessageStream<BackUpClusterResponse> stream, InterruptHooks interrupts, Path file,
             Optional<Passphrase> passphrase) throws IOException {
@@ -155,7 +158,7 @@ final class SwarmBackup implements Command {
         }
     }
 
-    /** What is done to the file: its errors are not those of the stream. */
+    /** An operation on the local file, whose errors must not be mistaken for stream errors. */
     private interface Local<T> {
 
         T go() throws IOException;
@@ -172,7 +175,7 @@ final class SwarmBackup implements Command {
             try {
                 writer.close();
             } catch (IOException e) {
-                // What is left has a name that begins with a dot and ends with .tmp.
+                // At worst, a hidden .tmp file is left behind.
             }
         }
     }

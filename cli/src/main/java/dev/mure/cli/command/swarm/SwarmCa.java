@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure swarm ca}, in Docker's words. */
+/** {@code mure swarm ca}, with Docker's output. */
 final class SwarmCa implements Command {
     private static final List<String> OF_ROTATION =
             List.of("--ca-cert", "--ca-key", "--cert-expiry", "--detach", "--quiet", "--wait-for-down");

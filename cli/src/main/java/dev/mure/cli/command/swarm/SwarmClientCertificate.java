@@ -34,10 +34,11 @@ import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * {@code mure swarm client-certificate}: gives somebody access from another machine. The key is made here, so managers never see it.
+ * {@code mure swarm client-certificate}: grants a user access from another host. The key is generated locally, so
+ * managers never see it.
  */
 final class SwarmClientCertificate implements Command {
-    /** Of the key's digest: so much of it is the id. */
+    /** Length of the prefix of the key's digest that serves as the id. */
     private static final int ID_BYTES = 6;
 
     @Override
@@ -114,7 +115,8 @@ final class SwarmClientCertificate implements Command {
             invocation.out().append(docker.get().nextSteps(manager));
             return ExitCode.OK;
         }
-        // The key last: Java's CertificateFactory takes whatever block comes first for a certificate.
+        // The key goes last, because Java's CertificateFactory treats the first block as a certificate, whatever its
+        // type.
         String text = Pem.block(Pem.CERTIFICATE, answer.getCertificate().toByteArray())
                 + Pem.block(Pem.CERTIFICATE, answer.getRootCertificate().toByteArray())
                 + key;
@@ -140,7 +142,7 @@ final class SwarmClientCertificate implements Command {
         }
     }
 
-    /** Where Docker's client finds the manager that this command talks to, HOST:PORT. */
+    /** Returns the HOST:PORT at which the Docker CLI reaches the manager that this command is connected to. */
     private static String managerFor(Invocation invocation) {
         if (invocation.flags().has("--output")) {
             throw new UsageErrors("--docker and --output write the same in two forms: give one of them");

@@ -7,7 +7,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code swarm}. */
+/** The {@code swarm} command group. */
 public final class SwarmCommands implements CommandGroup {
     @Override
     public String description() {

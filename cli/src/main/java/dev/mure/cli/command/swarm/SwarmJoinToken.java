@@ -13,12 +13,16 @@ import dev.mure.v1.RotateJoinTokenRequest;
 import dev.mure.v1.RotateJoinTokenResponse;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure swarm join-token}, in Docker's words. */
+/** {@code mure swarm join-token}, with Docker's output. */
 final class SwarmJoinToken implements Command {
 
     private final NodeServices services;
 
-    /** @param services of this machine: where they are installed other machines are taken to have them too */
+    /**
+     * Creates the command.
+     *
+     * @param services this host's services; if they are installed, other hosts are assumed to have them too
+     */
     SwarmJoinToken(NodeServices services) {
         this.services = services;
     }

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure swarm status}: a few lines about the whole, then a table of the managers. */
+/** {@code mure swarm status}: prints a summary of the cluster, then a table of the managers. */
 final class SwarmStatus implements Command {
     @Override
     public CommandSpec spec() {
@@ -92,7 +92,7 @@ final class SwarmStatus implements Command {
         return status.getOnline() + " of " + voters + " managers online, " + status.getNeeded() + " needed: " + verdict;
     }
 
-    /** What the cluster uses, and whether it could go further. */
+    /** Describes the cluster's feature level, and whether it could be raised. */
     private static String level(GetSwarmStatusResponse status) {
         int newest = status.getFeatureLevel();
         for (ManagerStatus manager : status.getManagersList()) {

@@ -15,9 +15,9 @@ import dev.mure.v1.UnlockManagerResponse;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure swarm unlock}, in Docker's words. */
+/** {@code mure swarm unlock}, with Docker's output. */
 final class SwarmUnlock implements Command {
-    /** In which an unlocked manager opens its doors. */
+    /** Time within which an unlocked manager starts serving requests. */
     private static final Duration START = Duration.ofSeconds(15);
     private static final Duration PAUSE = Duration.ofMillis(100);
 
@@ -41,7 +41,10 @@ final class SwarmUnlock implements Command {
         return ExitCode.OK;
     }
 
-    /** So that the next command finds it. That it does not come is seen by that one. */
+    /**
+     * Waits until the manager serves requests, so that the next command can reach it. A timeout is not an error here,
+     * because that command reports it.
+     */
     private static void awaitStart(Invocation invocation) {
         Deadline end = Deadline.in(START, invocation.environment().time()::nanoTime);
         GetClusterRequest anything =

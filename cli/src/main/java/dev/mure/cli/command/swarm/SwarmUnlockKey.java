@@ -12,7 +12,7 @@ import dev.mure.v1.RotateUnlockKeyRequest;
 import dev.mure.v1.RotateUnlockKeyResponse;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure swarm unlock-key}, in Docker's words. */
+/** {@code mure swarm unlock-key}, with Docker's output. */
 final class SwarmUnlockKey implements Command {
     @Override
     public CommandSpec spec() {

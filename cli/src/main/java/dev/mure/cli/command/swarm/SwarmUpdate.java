@@ -17,7 +17,7 @@ import dev.mure.v1.SetTaskHistoryLimitResponse;
 import java.util.OptionalInt;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure swarm update}, in Docker's words. */
+/** {@code mure swarm update}, with Docker's output. */
 final class SwarmUpdate implements Command {
 
     private static final String HISTORY = "--task-history-limit";

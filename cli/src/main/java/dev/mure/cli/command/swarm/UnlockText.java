@@ -1,6 +1,6 @@
 package dev.mure.cli.command.swarm;
 
-/** How managers are unlocked, in Docker's words. */
+/** The instructions for unlocking a manager, with Docker's wording. */
 final class UnlockText {
     private UnlockText() {}
 

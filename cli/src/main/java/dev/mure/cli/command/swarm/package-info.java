@@ -1,4 +1,4 @@
-/** The noun {@code swarm}: who belongs to the cluster. */
+/** The {@code swarm} commands, which manage cluster membership and trust. */
 @NullMarked
 package dev.mure.cli.command.swarm;
 

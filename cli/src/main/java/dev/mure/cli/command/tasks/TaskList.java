@@ -23,20 +23,20 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Tasks as a list: per slot the one that stands for it, and under it what it replaced. */
+/** Prints tasks as a table: the current task of each slot, followed by the tasks that it replaced. */
 public final class TaskList {
     private static final int MAX_ERROR_LENGTH = 30;
 
     private TaskList() {}
 
-    /** Adds the flags of such a list. */
+    /** Declares the flags of a task list. */
     public static FlagSpecs declare(FlagSpecs specs) {
         return StaleReads.declare(FormatFlags.declareForLists(specs, "desired-state, id, name, node"))
                 .flag("--no-resolve", "Print ids in place of names.")
                 .flag("--no-trunc", "Do not shorten ids, images and, on a terminal, errors.");
     }
 
-    /** What {@code --filter} asks for. */
+    /** Builds the request from the {@code --filter} flags. */
     public static ListTasksRequest filter(Invocation invocation) {
         FilterFlag filters = new FilterFlag(invocation.flags(), "desired-state", "id", "name", "node");
         ListTasksRequest.Builder request =
@@ -71,7 +71,7 @@ public final class TaskList {
         return "self";
     }
 
-    /** Prints them as {@code --format} says. */
+    /** Prints the tasks according to {@code --format}. */
     public static void print(List<TaskView> tasks, Invocation invocation) {
         Flags flags = invocation.flags();
         boolean whole = flags.isSet("--no-trunc");
@@ -118,8 +118,8 @@ public final class TaskList {
     }
 
     /**
-     * What is wrong. Only a terminal's lines are cut; why a slot does not run is told whole there too, because its end says when it goes on, or
-     * that it does not.
+     * Returns the task's error. Errors are truncated only on a terminal. The reason why a slot is not running is never
+     * truncated, because its end states if and when the slot is retried.
      */
     private static String error(TaskView view, boolean whole, Invocation invocation) {
         String error = view.getTask().getStatus().getError();

@@ -1,4 +1,4 @@
-/** Tasks as several nouns list them. */
+/** The task table that several command groups share. */
 @NullMarked
 package dev.mure.cli.command.tasks;
 

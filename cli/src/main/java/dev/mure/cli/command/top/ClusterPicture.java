@@ -15,12 +15,12 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The cluster as the messages of {@code WatchCluster} add up to.
+ * The state of the cluster, accumulated from {@code WatchCluster} messages.
  *
- * @param services ordered by name
- * @param nodes ordered by name
+ * @param services sorted by name
+ * @param nodes sorted by name
  * @param clockMillis the state clock of the last message
- * @param staleness present if the manager knows no leader
+ * @param staleness present if the manager has no leader
  */
 record ClusterPicture(ClusterSummary cluster, List<ServiceSummary> services, List<NodeSummary> nodes, long clockMillis,
         Optional<Staleness> staleness) {

@@ -15,12 +15,12 @@ import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Pictures of the cluster, one after the other, from whichever manager gives any. One thread at a time. */
+/** Streams successive states of the cluster from any available manager. Not thread-safe. */
 final class ClusterWatch implements AutoCloseable {
 
-    /** Managers say something every 2 s. */
+    /** Managers send a message at least every 2 s. */
     private static final Duration SILENCE = Duration.ofSeconds(6);
-    /** One that knows no leader for so many messages may be cut off from others that do. */
+    /** A manager without a leader for this many messages may be partitioned from managers that have one. */
     private static final int MOST_STALE = 3;
 
     private final ControlClient client;
@@ -33,9 +33,9 @@ final class ClusterWatch implements AutoCloseable {
         this.client = client;
     }
 
-    /** The first one, or the end of the command when no manager gives it. */
+    /** Returns the first state, or fails the command if no manager provides it. */
     ClusterPicture first() {
-        // Waits and advises as every command does when nobody is there.
+        // A regular call waits and prints advice as in every other command if no manager is reachable.
         var _ = client.call(GetClusterRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(),
                 GetClusterResponse.getDefaultInstance());
         while (true) {
@@ -53,10 +53,11 @@ final class ClusterWatch implements AutoCloseable {
     }
 
     /**
-     * Waits for the next.
+     * Waits for the next state.
      *
-     * @throws IOException when a manager is lost; the next call asks another. Its cause is a {@link CommandException} if the manager said why
-     * @throws ControlException when it is no use to ask another
+     * @throws IOException if the manager is lost; the next call tries another. The cause is a {@link CommandException}
+     *     if the manager reported a reason
+     * @throws ControlException if trying another manager cannot help
      */
     ClusterPicture next() throws IOException {
         if (stale >= MOST_STALE && client.managerCount() > 1) {
@@ -96,7 +97,7 @@ final class ClusterWatch implements AutoCloseable {
         return next;
     }
 
-    /** For the next manager. Tries count from the last one that let a stream begin. */
+    /** Switches to the next manager. Attempts are counted from the last manager that opened a stream. */
     private void leave() {
         close();
         stale = 0;

@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** A row that was opened: all that {@code mure explain} says of it, and its tasks with what they use. */
+/** The page of an opened row: its full {@code mure explain} output, and its tasks with their resource usage. */
 final class DetailPage {
 
     private static final int MOST_CELLS = 24;
@@ -77,7 +77,11 @@ final class DetailPage {
         tasks();
     }
 
-    /** @param known from the picture, until all are there */
+    /**
+     * Adds the explanations.
+     *
+     * @param fallback the explanations from the watch, shown until the full list arrives
+     */
     private void troubles(List<Explanation> known) {
         sight.answers().explained().map(ExplainResponse::getExplanationsList).orElse(known).forEach(this::explain);
     }

@@ -19,13 +19,16 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** Asks again and again for what the picture does not have, as long as one subject is on the screen. No question waits for another. */
+/**
+ * Polls for the details that the watch does not provide, while one subject is on the screen. Each query runs on its own
+ * thread, so none waits for another.
+ */
 final class DetailPoller implements AutoCloseable {
 
     private static final Duration PAUSE = Duration.ofSeconds(3);
-    /** Every node works for that one. */
+    /** Longer, because a cluster-wide usage query involves every node. */
     private static final Duration PAUSE_FOR_ALL = Duration.ofSeconds(5);
-    /** With their history. */
+    /** Includes task history. */
     private static final int MOST_TASKS = 5_000;
 
     private final ControlClient client;
@@ -34,9 +37,9 @@ final class DetailPoller implements AutoCloseable {
     private final CountDownLatch over = new CountDownLatch(1);
 
     /**
-     * Begins at once.
+     * Starts polling immediately.
      *
-     * @param about empty: the whole cluster
+     * @param scope the subject to poll for; empty for the whole cluster
      */
     static DetailPoller begin(ControlClient client, Optional<RowSubject> about, Consumer<UnaryOperator<TopSnapshot>> news) {
         DetailPoller inquiry = new DetailPoller(client, about, news);
@@ -52,7 +55,10 @@ final class DetailPoller implements AutoCloseable {
         this.news = news;
     }
 
-    /** Empty if it fails: whether managers are there the picture tells, and older ones don't know every question. */
+    /**
+     * Sends one query; empty if it fails. Errors are ignored because the watch already reports unreachable managers,
+     * and older managers do not support every query.
+     */
     static <R extends Message> Optional<R> ask(ControlClient client, Message request, R empty) {
         try {
             return Optional.of(client.call(request, empty));

@@ -4,10 +4,10 @@ import dev.mure.cli.process.Terminal;
 import java.io.PrintStream;
 import java.util.List;
 
-/** The whole of a terminal, beside what was on it: that is back when it is closed, by whichever thread. */
+/** Draws on the terminal's alternate screen. Closing it, from any thread, restores the previous content. */
 final class FullScreen implements AutoCloseable {
 
-    /** The second screen, no cursor, no wrapping. */
+    /** Switches to the alternate screen, hides the cursor and disables line wrapping. */
     private static final String ENTER = "\033[?1049h\033[?25l\033[?7l";
     private static final String LEAVE = "\033[m\033[?7h\033[?25h\033[?1049l";
 
@@ -24,7 +24,7 @@ final class FullScreen implements AutoCloseable {
         this.coloured = coloured;
     }
 
-    /** Writes the lines that have changed. */
+    /** Redraws the lines that have changed. */
     synchronized void show(List<StyledLine> lines) {
         if (closed) {
             return;
@@ -41,7 +41,7 @@ final class FullScreen implements AutoCloseable {
         out.append(text).flush();
     }
 
-    /** What is on it is not known any more. */
+    /** Marks the screen content as unknown, so that the next frame is drawn in full. */
     synchronized void forget() {
         drawn = List.of();
     }

@@ -6,9 +6,9 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * A key that was pressed.
+ * A key press.
  *
- * @param text what it writes; empty unless it is {@link Kind#TEXT}
+ * @param text the typed character; empty unless the kind is {@link Kind#TEXT}
  */
 record KeyPress(Kind kind, String text) {
 
@@ -16,10 +16,10 @@ record KeyPress(Kind kind, String text) {
         TEXT, UP, DOWN, PAGE_UP, PAGE_DOWN, HOME, END, OPEN, BACK, TAB, ERASE, REDRAW, INTERRUPT
     }
 
-    /** A sequence, or else one character. */
+    /** Matches an escape sequence, or else one character. */
     private static final Pattern ONE = Pattern.compile("\033\\[[0-?]*+[ -/]*+[@-~]?|\033O[A-Z]|.", Pattern.DOTALL);
 
-    /** Those that a terminal means by what it sent. Keys without a meaning here are left out. */
+    /** Parses terminal input into key presses, skipping unbound control keys and sequences. */
     static List<KeyPress> parse(String sent) {
         return ONE.matcher(sent).results().map(MatchResult::group).map(KeyPress::of).flatMap(Optional::stream).toList();
     }
@@ -46,7 +46,7 @@ record KeyPress(Kind kind, String text) {
         return Character.isISOControl(sent.charAt(0)) ? Optional.empty() : Optional.of(new KeyPress(kind, sent));
     }
 
-    /** What it means where nothing is being typed. */
+    /** Returns the command bound to this key outside text entry. */
     Kind meaning() {
         return switch (text) {
             case "k" -> Kind.UP;

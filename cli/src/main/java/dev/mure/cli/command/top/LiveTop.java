@@ -16,13 +16,16 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
-/** Keeps the screen up to date. Keys, sizes and news come from threads of their own, and are taken one by one on the command's. */
+/**
+ * The event loop of {@code mure top}. Key presses, resizes and cluster updates arrive from separate threads and are
+ * handled one at a time on the command's thread.
+ */
 final class LiveTop {
 
-    /** For what counts down. */
+    /** Maximum time between redraws, so that countdowns advance. */
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final Duration NEXT_MANAGER = Duration.ofMillis(250);
-    /** In which the rest of a key's sequence comes, if Esc was not the key. */
+    /** Time to wait for the rest of an escape sequence, to distinguish it from the Esc key. */
     private static final Duration REST_OF_KEY = Duration.ofMillis(30);
     private static final int USUAL_ROWS = 24;
 
@@ -44,7 +47,7 @@ final class LiveTop {
         sight = TopSnapshot.of(first, Duration.ofNanos(time.nanoTime()));
     }
 
-    /** Until the user quits. */
+    /** Runs until the user quits. */
     void run(ClusterWatch watch, InputStream keys) throws InterruptedException {
         background("mure-watch", () -> follow(watch));
         background("mure-keys", () -> read(keys));
@@ -72,7 +75,7 @@ final class LiveTop {
                 size.getColumns() > 0 ? size.getColumns() : Screen.DEFAULT_COLUMNS);
     }
 
-    /** Only about what is seen. */
+    /** Polls details only for the subject that is on the screen. */
     private void inquire() {
         Optional<RowSubject> about = view.opened().map(ViewState.Opened::subject);
         if (inquiry.isEmpty() || !about.equals(sight.answers().about())) {
@@ -106,7 +109,7 @@ final class LiveTop {
                 KeyPress.parse(new String(bytes, 0, count, StandardCharsets.UTF_8)).forEach(key -> post(() -> press(key)));
             }
         } catch (IOException e) {
-            // The terminal is gone, as at the end of its input.
+            // The terminal is gone; treat that as end of input.
         }
         post(() -> over = true);
     }
@@ -132,7 +135,10 @@ final class LiveTop {
         }
     }
 
-    /** What fails there ends the command, and is said when the terminal is as it was. */
+    /**
+     * Runs a task on a daemon thread. An exception there ends the command, and is reported after the terminal has been
+     * restored.
+     */
     private void background(String name, Runnable work) {
         Thread.ofPlatform().daemon().name(name).start(() -> {
             try {

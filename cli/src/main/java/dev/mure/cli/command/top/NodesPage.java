@@ -14,17 +14,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The nodes, the worst first and each in one line; then the managers. */
+/** The nodes page: one line per node, least healthy first, followed by the managers. */
 final class NodesPage {
 
     private static final int STATE_WIDTH = 9;
     private static final int COUNT_WIDTH = 6;
-    /** More are a bar, for the line has to fit into 80 columns. */
+    /** More tasks are shown as a bar, because the line must fit into 80 columns. */
     private static final int MOST_CELLS = 12;
 
     private NodesPage() {}
 
-    /** @param find only those that have it in their name */
+    /**
+     * Builds the page.
+     *
+     * @param filter shows only the nodes whose name contains it
+     */
     static TopPage of(TopSnapshot sight, String find, int width) {
         List<NodeSummary> nodes = sight.picture().nodes().stream()
                 .filter(node -> node.getAgent() && OverviewPage.has(find, node.getName()))

@@ -19,15 +19,17 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** First what needs somebody: one list in four groups, each service in it once. */
+/**
+ * The overview page: one list in four groups, with each service listed once and the entries that need attention first.
+ */
 final class OverviewPage {
 
     private static final int MOST_CELLS = 24;
     private static final int MOST_CELLS_THAT_RUN = 12;
-    /** So that the longest title fits above names and cells. */
+    /** Minimum column widths, so that the longest group title fits above the names and cells. */
     private static final int LEAST_NAME = 10;
     private static final int LEAST_CELLS = 4;
-    /** With less room beside the figures the words stand below them. */
+    /** If fewer columns remain next to the stats, the summary is shown below them. */
     private static final int LEAST_WORDS = 44;
     private static final String GAP = "  ";
     private static final List<Map.Entry<Group, String>> GROUPS = List.of(Map.entry(Group.GROUP_BROKEN, "Broken"),
@@ -35,10 +37,10 @@ final class OverviewPage {
             Map.entry(Group.GROUP_RUNS, "Runs"));
 
     /**
-     * One of the list.
+     * A row of the list.
      *
-     * @param summary what is the matter
-     * @param aside the last line of output or else the next step; the image of what runs
+     * @param summary the problem or the progress
+     * @param detail the last line of output, or else the next step; for a running service, its image
      */
     private record Row(RowSubject subject, Group group, String name, StyledLine cells, String count, Optional<Usage> usage,
             String summary, String aside) {}
@@ -57,7 +59,11 @@ final class OverviewPage {
         countWidth = widest(row -> StyledLine.of(row.count()));
     }
 
-    /** @param find only what has it in its name, stack or image */
+    /**
+     * Builds the page.
+     *
+     * @param filter shows only the entries whose name, stack or image contains it
+     */
     static TopPage of(TopSnapshot sight, String find, int width) {
         ClusterPicture picture = sight.picture();
         Map<String, Usage> usage = sight.usage().getServicesList().stream()
@@ -79,7 +85,7 @@ final class OverviewPage {
                 : new OverviewPage(rows, width).blocks());
     }
 
-    /** Of the cluster as a whole. */
+    /** Returns the header, which summarizes the whole cluster. */
     static List<StyledLine> head(TopSnapshot sight, int width) {
         ClusterSummary cluster = sight.picture().cluster();
         List<StyledLine> head = new ArrayList<>(List.of(StyledLine.of(TopText.heading(cluster), Look.STRONG)));
@@ -152,7 +158,7 @@ final class OverviewPage {
         return blocks;
     }
 
-    /** What a newer manager puts in a group of its own is not hidden. */
+    /** Maps an unknown group from a newer manager to a known one, so that its rows are not hidden. */
     private static Group groupOf(Row row) {
         return GROUPS.stream().anyMatch(group -> group.getKey() == row.group()) ? row.group() : Group.GROUP_WAITS;
     }

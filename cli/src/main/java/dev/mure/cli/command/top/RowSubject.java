@@ -4,9 +4,9 @@ import dev.mure.v1.NodeSummary;
 import dev.mure.v1.ServiceSummary;
 
 /**
- * What a row is about.
+ * The object that a row represents.
  *
- * @param id of the service or node; for the cluster the cause of its trouble
+ * @param id the id of the service or node; for the cluster, the cause of its problem
  */
 record RowSubject(Kind kind, String id) {
 

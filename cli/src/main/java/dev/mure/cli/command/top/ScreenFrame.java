@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** One screen: a page within a size, with a line at its foot. Pure. */
+/** Lays out a page for a given terminal size, with a header and a footer line. Pure. */
 final class ScreenFrame {
 
     private final TopSnapshot sight;
@@ -16,21 +16,20 @@ final class ScreenFrame {
     private final int width;
     private final TopPage page;
     private final List<StyledLine> head;
-    /** Of the body. */
     private final int height;
 
     ScreenFrame(TopSnapshot sight, ViewState view, int rows, int columns) {
         this.sight = sight;
         this.view = view;
         this.rows = rows;
-        // Terminals don't agree on what happens in the last column.
+        // Leave the last column empty, because terminals handle it inconsistently.
         width = Math.max(1, columns - 1);
         page = view.page(sight, width);
         head = head(sight, page, width).limit(Math.max(1, rows / 3)).toList();
         height = Math.max(1, rows - head.size() - 1);
     }
 
-    /** All services and nodes, for a file or a pipe. */
+    /** Renders all services and nodes without scrolling, for a file or a pipe. */
     static List<StyledLine> whole(TopSnapshot sight, int width) {
         TopPage overview = OverviewPage.of(sight, "", width);
         return Stream.of(head(sight, overview, width), overview.lines(Optional.empty()).stream(),
@@ -46,12 +45,12 @@ final class ScreenFrame {
                 page.head().stream());
     }
 
-    /** Where a key leads; empty: out. */
+    /** Returns the view state after a key press; empty to quit. */
     Optional<ViewState> press(KeyPress key) {
         return view.press(key, page, height);
     }
 
-    /** As many as there are rows, and none too wide. */
+    /** Returns exactly one line per terminal row, each truncated to the width. */
     List<StyledLine> lines() {
         int first = view.firstSeen(page, height);
         List<StyledLine> lines = new ArrayList<>(head);
@@ -62,7 +61,7 @@ final class ScreenFrame {
         return lines.stream().limit(rows).map(line -> (doubted ? line.paled() : line).cut(width)).toList();
     }
 
-    /** The keys, and at the right how much is below, or else what cells mean if there is room. */
+    /** Returns the footer: key hints and, if they fit on the right, the number of lines below or else the legend. */
     private StyledLine foot(int below) {
         StyledLine keys = keys();
         StyledLine right = below > 0
@@ -84,7 +83,7 @@ final class ScreenFrame {
                         .plus(hints("↑↓ move", "enter open", "esc all", "q quit"));
     }
 
-    /** Each a key and what it does. */
+    /** Formats hints, each a key followed by its action. */
     private static StyledLine hints(String... hints) {
         return Stream.of(hints)
                 .map(hint -> StyledLine.of(hint.substring(0, hint.indexOf(' ')))

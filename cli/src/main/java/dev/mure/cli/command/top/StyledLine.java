@@ -5,12 +5,14 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A line for a terminal. All text gets there through it, and loses what a terminal would take for an order. Immutable. */
+/**
+ * An immutable line of styled text. All text reaches the terminal through this class, which strips control characters.
+ */
 final class StyledLine {
 
     static final StyledLine EMPTY = new StyledLine(List.of());
 
-    /** Colour means state. They are the terminal's own, so they suit its background. */
+    /** Colours indicate state. They come from the terminal's own palette, so that they suit its background. */
     enum Look {
         PLAIN(""), STRONG("1"), FAINT("2"), GOOD("32"), OLD("2;32"), WAITS("33"), BAD("31");
 
@@ -37,7 +39,7 @@ final class StyledLine {
         return EMPTY.plus(text, look);
     }
 
-    /** In lines of that width, broken between words where there are any; what begins with blanks keeps them in each. */
+    /** Wraps text to the width, at spaces where possible. Leading spaces are repeated on each line. */
     static List<StyledLine> wrapped(String text, Look look, int width) {
         String rest = harmless(text).stripTrailing();
         int indent = Math.clamp(width / 2, 0, rest.length() - rest.stripLeading().length());
@@ -65,18 +67,18 @@ final class StyledLine {
         return new StyledLine(Stream.concat(spans.stream(), more.spans.stream()).toList());
     }
 
-    /** Of exactly that width. */
+    /** Returns this line padded or truncated to exactly the given width. */
     StyledLine fit(int width) {
         StyledLine cut = cut(width);
         return cut.plus(" ".repeat(Math.max(0, width - cut.width())));
     }
 
-    /** Of that width at least, and ending at its right. */
+    /** Returns this line right-aligned in at least the given width. */
     StyledLine right(int width) {
         return of(" ".repeat(Math.max(0, width - width()))).plus(this);
     }
 
-    /** Of that width at most. */
+    /** Returns this line truncated to at most the given width. */
     StyledLine cut(int width) {
         if (width() <= width) {
             return this;
@@ -92,7 +94,7 @@ final class StyledLine {
         return kept;
     }
 
-    /** The same without colours, for what may not be true any more. */
+    /** Returns this line with its green spans dimmed, for data that may be stale. */
     StyledLine paled() {
         return new StyledLine(spans.stream()
                 .map(span -> span.look() == Look.GOOD || span.look() == Look.OLD
@@ -101,12 +103,12 @@ final class StyledLine {
                 .toList());
     }
 
-    /** In columns of a terminal. */
+    /** Returns the width in terminal columns. */
     int width() {
         return spans.stream().flatMapToInt(span -> span.text().codePoints()).map(StyledLine::columns).sum();
     }
 
-    /** What is written to show it. */
+    /** Returns the string to write to the terminal. */
     String print(boolean coloured) {
         return spans.stream()
                 .map(span -> coloured && span.look() != Look.PLAIN
@@ -116,7 +118,7 @@ final class StyledLine {
                 .stripTrailing();
     }
 
-    /** How many chars of it fit into so many columns. */
+    /** Returns the number of leading chars of the text that fit into the width. */
     private static int fitting(String text, int width) {
         int end = 0;
         for (int left = width; end < text.length(); end = text.offsetByCodePoints(end, 1)) {
@@ -128,7 +130,7 @@ final class StyledLine {
         return end;
     }
 
-    /** Marks that turn the direction of writing are orders too. */
+    /** Replaces control characters, including marks that change the text direction. */
     private static String harmless(String text) {
         StringBuilder kept = new StringBuilder(text.length());
         text.codePoints().forEach(character -> kept.appendCodePoint(switch (Character.getType(character)) {
@@ -147,9 +149,9 @@ final class StyledLine {
         }
         boolean wide = character >= 0x1100 && (Character.isIdeographic(character)
                 || Character.isEmojiPresentation(character)
-                || (character >= 0x3000 && character <= 0x33ff) // Kana, and the punctuation beside it.
+                || (character >= 0x3000 && character <= 0x33ff) // Kana and CJK punctuation.
                 || (character >= 0xac00 && character <= 0xd7a3) // Hangul.
-                || (character >= 0xff01 && character <= 0xff60)); // Letters of full width.
+                || (character >= 0xff01 && character <= 0xff60)); // Full-width forms.
         return wide ? 2 : 1;
     }
 }

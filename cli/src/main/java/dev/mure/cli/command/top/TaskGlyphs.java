@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.ToIntFunction;
 
-/** A task is a cell, as in the pages. Each kind has a shape of its own, so that it is told without colours too. */
+/**
+ * Draws each task as a cell, as in the web UI. Each kind has its own shape, so that kinds are distinguishable without
+ * colour.
+ */
 final class TaskGlyphs {
 
     private static final int BAR = 12;
@@ -33,7 +36,7 @@ final class TaskGlyphs {
         return kind(cell).map(Kind::word).orElse("");
     }
 
-    /** Each by itself, or one bar of shares where there are more than so many. */
+    /** Returns one glyph per task, or a proportional bar if there are more than {@code max} tasks. */
     static StyledLine of(Cells cells, int most) {
         return cells.getEachCount() == count(cells) && count(cells) <= most
                 ? cells.getEachList().stream().map(TaskGlyphs::of).reduce(StyledLine.EMPTY, StyledLine::plus)
@@ -44,14 +47,17 @@ final class TaskGlyphs {
         return KINDS.stream().mapToInt(kind -> kind.count().applyAsInt(cells)).sum();
     }
 
-    /** What the kinds mean of which there are any. */
+    /** Returns the legend for the kinds that are present. */
     static StyledLine legend(Cells cells) {
         return present(cells).stream()
                 .map(kind -> of(kind.cell()).plus(" " + kind.word() + "  ", Look.FAINT))
                 .reduce(StyledLine.EMPTY, StyledLine::plus);
     }
 
-    /** One failed task among a thousand is seen: each kind has a column, and the others are shared out. */
+    /**
+     * Builds the bar. Each kind present gets one column and the rest are divided proportionally, so that one failed
+     * task in a thousand stays visible.
+     */
     private static StyledLine bar(Cells cells) {
         List<Kind> present = present(cells);
         int shared = BAR - present.size();

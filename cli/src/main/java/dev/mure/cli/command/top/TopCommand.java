@@ -14,10 +14,10 @@ import java.time.Duration;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure top}: the overview of the pages in a terminal. */
+/** {@code mure top}: the web UI's overview in a terminal. */
 public final class TopCommand implements Command {
 
-    /** Where words are broken in a file or a pipe. */
+    /** Width at which text is wrapped in a file or a pipe. */
     private static final int WIDTH_WITHOUT_TERMINAL = 160;
 
     @Override

@@ -5,17 +5,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What there is to show, however high the screen is.
+ * The content of a page, independent of the screen height.
  *
- * @param head stays where it is
- * @param body scrolls
+ * @param header the fixed lines at the top
+ * @param body the scrolling blocks
  */
 record TopPage(List<StyledLine> head, List<Block> body) {
 
     /**
-     * Lines that belong together.
+     * A group of lines.
      *
-     * @param subject present if it is a row that can be chosen; its lines leave their first columns to the mark of that
+     * @param subject present if the block is a selectable row; its lines then reserve their first columns for the
+     *     selection marker
      */
     record Block(Optional<RowSubject> subject, List<StyledLine> lines) {
 
@@ -24,7 +25,7 @@ record TopPage(List<StyledLine> head, List<Block> body) {
         }
     }
 
-    /** A row, from its first line up to the one behind its last. */
+    /** The position of a row: from its first line (inclusive) to the line after its last. */
     record Place(RowSubject subject, int from, int to) {}
 
     private static final String INDENT = "  ";
@@ -46,7 +47,7 @@ record TopPage(List<StyledLine> head, List<Block> body) {
         return body.stream().mapToInt(block -> block.lines().size()).sum();
     }
 
-    /** The body, with a mark at one row. */
+    /** Returns the body, with a marker at the selected row. */
     List<StyledLine> lines(Optional<RowSubject> chosen) {
         List<StyledLine> lines = new ArrayList<>();
         for (Block block : body) {

@@ -8,23 +8,26 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
-/** All that is known at a moment. Times are those of a clock that only goes forward. */
+/** All data known to {@code mure top} at one moment. Times are from a monotonic clock. */
 record TopSnapshot(ClusterPicture picture, Contact contact, Answers answers, Duration now) {
 
-    /** A killed manager and an election are over by then, and not worth a word. */
+    /** Outages shorter than this are not shown, because a failover and an election complete within it. */
     private static final Duration UNMENTIONED = Duration.ofSeconds(2);
 
     /**
-     * How it is with the managers.
+     * The state of the connection to the managers.
      *
-     * @param heard when the picture came
-     * @param lost since when none answers
-     * @param why what the last one said that was there and did not serve; empty if none did
-     * @param stale since when those that answer know no leader
+     * @param receivedAt the time of the last cluster update
+     * @param lostSince the time since which no manager has responded
+     * @param reason the error from the last manager that was reachable but did not serve; empty if none
+     * @param staleSince the time since which the responding managers have had no leader
      */
     record Contact(Duration heard, Optional<Duration> lost, String why, Optional<Duration> stale) {}
 
-    /** What was asked for beside the picture: about what is open, or about everything. Each is absent until it came, and when it fails. */
+    /**
+     * The responses polled in addition to the watch, for the opened subject or for the whole cluster. Each is empty
+     * until it arrives, and after its query fails.
+     */
     record Answers(Optional<RowSubject> about, Optional<GetUsageResponse> usage, Optional<ListTasksResponse> tasks,
             Optional<ExplainResponse> explained) {
 
@@ -45,7 +48,7 @@ record TopSnapshot(ClusterPicture picture, Contact contact, Answers answers, Dur
         }
     }
 
-    /** The first one: what is wrong from the start is said at once. */
+    /** Creates the first snapshot. Staleness that exists from the start is shown immediately. */
     static TopSnapshot of(ClusterPicture picture, Duration now) {
         return new TopSnapshot(picture,
                 new Contact(now, Optional.empty(), "", picture.staleness().map(_ -> now.minus(UNMENTIONED))),
@@ -66,13 +69,18 @@ record TopSnapshot(ClusterPicture picture, Contact contact, Answers answers, Dur
                 now);
     }
 
-    /** @param said by a manager; empty if none was there, which does not replace what a living one said */
+    /**
+     * Records the loss of a manager.
+     *
+     * @param error the manager's error; empty if it was unreachable, which does not replace an earlier error from a
+     *     live manager
+     */
     TopSnapshot lost(String said) {
         return new TopSnapshot(picture, new Contact(contact.heard(), contact.lost().or(() -> Optional.of(now)),
                 said.isEmpty() ? contact.why() : said, contact.stale()), answers, now);
     }
 
-    /** Why the picture may not be true any more. */
+    /** Returns a warning if the data may be stale. */
     Optional<String> doubt() {
         if (contact.lost().filter(this::isLongAgo).isPresent()) {
             return Optional.of("The picture is " + GoDuration.print(age().truncatedTo(ChronoUnit.SECONDS)) + " old: "
@@ -83,12 +91,12 @@ record TopSnapshot(ClusterPicture picture, Contact contact, Answers answers, Dur
                         + (staleness.getReason().isEmpty() ? "no manager leads" : staleness.getReason()));
     }
 
-    /** The state clock, counted on from the picture. */
+    /** Returns the state clock, extrapolated from the last update. */
     long clockMillis() {
         return picture.clockMillis() + age().toMillis();
     }
 
-    /** What tasks use; nothing while that is not known. */
+    /** Returns the resource usage of tasks; an empty response while it is unknown. */
     GetUsageResponse usage() {
         return answers.usage().orElseGet(GetUsageResponse::getDefaultInstance);
     }

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The sentences and figures of the pages. */
+/** Formats the sentences and numbers of {@code mure top}, as in the web UI. */
 final class TopText {
 
     private static final int MEMORY_COLUMNS = 9;
@@ -33,7 +33,7 @@ final class TopText {
 
     private TopText() {}
 
-    /** {@code 4 things are broken, 3 wait for you.} */
+    /** Returns the headline, for example {@code 4 things are broken, 3 wait for you.} */
     static String heading(ClusterSummary cluster) {
         int waiting = cluster.getWaiting();
         String waits = waiting == 1 ? " waits for you." : " wait for you.";
@@ -55,14 +55,17 @@ final class TopText {
         };
     }
 
-    /** {@code 36 of 42 tasks run, on 2 of 4 nodes.} */
+    /** Summarizes the tasks, for example {@code 36 of 42 tasks run, on 2 of 4 nodes.} */
     static String tasks(ClusterSummary cluster) {
         return cluster.getRunningTasks() + " of " + count(cluster.getDesiredTasks(), "task")
                 + (cluster.getDesiredTasks() == 1 ? " runs" : " run") + ", on " + cluster.getNodesWithTasks() + " of "
                 + count(cluster.getNodes(), "node") + '.';
     }
 
-    /** {@code In use: 212 MiB, 0.30 CPU, without w4 (it is down).} Empty if nothing is known. */
+    /**
+     * Summarizes resource usage, for example {@code In use: 212 MiB, 0.30 CPU, without w4 (it is down).} Empty if there
+     * is no data.
+     */
     static String use(GetUsageResponse usage) {
         List<UnmeasuredNode> missing = usage.getUnmeasuredList();
         String without = missing.isEmpty()
@@ -76,7 +79,7 @@ final class TopText {
                 + " CPU" + (without.isEmpty() ? "" : ", without " + without) + '.';
     }
 
-    /** Below {@link #USAGE_HEADING}. What was not measured is blank, not 0. */
+    /** Returns the columns below {@link #USAGE_HEADING}. Unmeasured values are blank, not 0. */
     static StyledLine columns(Optional<Usage> usage) {
         return columns(usage.map(known -> memory(known.getMemoryBytes())).orElse(""),
                 usage.map(known -> cpu(known.getNanoCpus())).orElse(""), Look.PLAIN);
@@ -86,7 +89,7 @@ final class TopText {
         return StyledLine.of(memory, look).right(MEMORY_COLUMNS).plus(StyledLine.of(cpu, look).right(CPU_COLUMNS));
     }
 
-    /** {@code 8.6 of 24 GiB, 1.1 of 2 CPU} */
+    /** Summarizes a node's reservations, for example {@code 8.6 of 24 GiB, 1.1 of 2 CPU}. */
     static String setAside(NodeSummary node) {
         ResourceAmounts taken = node.getReserved();
         ResourceAmounts all = node.getCapacity();
@@ -106,18 +109,18 @@ final class TopText {
         };
     }
 
-    /** {@code 3/4}: slots that run; of a job those that are done. */
+    /** Returns running and desired slots, such as {@code 3/4}; for a job, completed slots instead of running ones. */
     static String share(ServiceSummary service) {
         return (service.getJob() ? service.getCells().getCompleted() : service.getRunning()) + "/"
                 + service.getDesired();
     }
 
-    /** Without registry, path and digest. */
+    /** Returns the image without registry, path and digest. */
     static String shortImage(ServiceSummary service) {
         return service.getImage().replaceFirst("@.*", "").replaceFirst(".*/", "");
     }
 
-    /** {@code 6 of 12 slots run web:1.10.0, about 2 min left} */
+    /** Summarizes a rollout, for example {@code 6 of 12 slots run web:1.10.0, about 2 min left}. */
     static String progress(ServiceSummary service) {
         RolloutSummary rollout = service.getRollout();
         boolean back = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
@@ -127,7 +130,7 @@ final class TopText {
                 + (rollout.hasEstimate() ? ", " + about(rollout.getEstimate().getSeconds()) + " left" : "");
     }
 
-    /** What a rollout waits for, counted down to that time of the state clock. */
+    /** Returns the reasons why a rollout is waiting, with countdowns from the given state clock. */
     static List<String> waits(RolloutSummary rollout, long clockMillis) {
         return rollout.getWaitsList().stream().map(wait -> {
             long seconds = Math.ceilDiv(wait.getUntilClockMillis() - clockMillis, 1_000);
@@ -148,7 +151,7 @@ final class TopText {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 
-    /** Never more exact than it is. */
+    /** Formats an estimate coarsely, so that it implies no false precision. */
     private static String about(long seconds) {
         if (seconds < 90) {
             return "about " + Math.max(5, Math.round(seconds / 5.0) * 5) + " s";
@@ -165,7 +168,7 @@ final class TopText {
         return String.format(Locale.ROOT, "%.2f", nanoCpus / NANOS);
     }
 
-    /** With a decimal below ten. */
+    /** Rounds to one decimal below ten, otherwise to a whole number. */
     private static String rough(double value) {
         return BigDecimal.valueOf(value).setScale(value < 10 ? 1 : 0, RoundingMode.HALF_UP).stripTrailingZeros()
                 .toPlainString();

@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the user is.
+ * The user's position in the UI.
  *
- * @param nodes whether the list is that of the nodes
- * @param find what was typed to narrow the list
- * @param typing whether keys go into that
- * @param chosen empty until the user moves: the first row, whichever that is
- * @param top the first line of the list that is seen
- * @param opened shown in place of the list
+ * @param showsNodes true if the list shows nodes instead of the overview
+ * @param filter the text typed to narrow the list
+ * @param typing true if keys edit the filter
+ * @param selected the selected row; empty until the user moves, and until then the first row counts as selected
+ * @param top the first visible line of the list
+ * @param opened the detail page shown instead of the list
  */
 record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject> chosen, int top, Optional<Opened> opened) {
 
@@ -19,7 +19,11 @@ record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject
 
     private static final int LONGEST_FIND = 100;
 
-    /** @param top the first line of its page that is seen */
+    /**
+     * An opened detail page.
+     *
+     * @param top the first visible line of the page
+     */
     record Opened(RowSubject subject, int top) {}
 
     private static ViewState list(boolean nodes, String find, boolean typing) {
@@ -34,9 +38,9 @@ record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject
     }
 
     /**
-     * Where a key leads; empty: out.
+     * Returns the state after a key press; empty to quit.
      *
-     * @param height so many lines of the page's body are seen
+     * @param height the number of visible body lines
      */
     Optional<ViewState> press(KeyPress key, TopPage page, int height) {
         KeyPress.Kind meaning = typing ? key.kind() : key.meaning();
@@ -76,7 +80,7 @@ record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject
         return typing || !find.isEmpty() ? new ViewState(nodes, "", false, chosen, 0, opened) : START;
     }
 
-    /** By so many lines; in a list by one row at least. */
+    /** Moves by the given number of lines; in a list, by at least one row. */
     private ViewState moved(int lines, TopPage page, int height) {
         if (opened.isPresent()) {
             int most = Math.max(0, page.height() - height);
@@ -93,7 +97,7 @@ record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject
         }).orElse(this);
     }
 
-    /** The one that is chosen; when that is gone, the first that is seen. */
+    /** Returns the selected row, or the first visible row if the selected one no longer exists. */
     Optional<TopPage.Place> row(TopPage page) {
         List<TopPage.Place> rows = page.rows();
         return rows.stream().filter(row -> chosen.equals(Optional.of(row.subject()))).findFirst()
@@ -101,7 +105,10 @@ record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject
                 .or(() -> rows.reversed().stream().findFirst());
     }
 
-    /** The page is moved no further than it takes to see the chosen row; with the first and the last what stands around them. */
+    /**
+     * Returns the first visible line. Scrolls only as far as needed to show the selected row; for the first and last
+     * rows, also shows the lines before and after them.
+     */
     int firstSeen(TopPage page, int height) {
         int first = opened.map(Opened::top).orElse(top);
         Optional<TopPage.Place> row = row(page);

@@ -1,4 +1,7 @@
-/** {@code mure top}. What is on the screen is a pure function of what is known (Sight), where the user is (View), and the size. */
+/**
+ * {@code mure top}. The screen is a pure function of the known data ({@code TopSnapshot}), the user's position
+ * ({@code ViewState}) and the terminal size.
+ */
 @NullMarked
 package dev.mure.cli.command.top;
 

@@ -13,12 +13,15 @@ import java.time.Duration;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Passes calls of the Control API on to whichever manager answers. Of a request only its body goes on. */
+/** Proxies Control API calls to any manager that responds. Only the body of a request is forwarded. */
 final class ControlProxy {
     private static final String PATH = "/mure.v1.Control/";
-    /** Flags and length before a message of a stream. */
+    /** Size of the flags and length that precede each message of a stream. */
     private static final int PREFIX_BYTES = 5;
-    /** A log that is silent for longer is opened anew by its page: who vanished does not say so. */
+    /**
+     * Maximum idle time of a stream, needed because a peer that vanishes sends no notice. The page reopens a log stream
+     * that times out.
+     */
     private static final Duration SILENCE = Duration.ofMinutes(1);
 
     private final ControlClient client;
@@ -42,19 +45,22 @@ final class ControlProxy {
             return;
         }
         byte[] request = Arrays.copyOfRange(body, Math.min(PREFIX_BYTES, body.length), body.length);
-        // Only a page knows that its manager has gone silent or is cut off from the others.
+        // Only the page can detect that its manager is unresponsive or partitioned from the others.
         int first = exchange.parameters("elsewhere").isEmpty() ? 0 : 1;
         try (MessageStream<ByteString> stream = open(method.getName(), request, first)) {
             exchange.stream(() -> next(stream), stream);
         }
     }
 
-    /** Asks for the overview once. Code that has not run yet, here and in the manager, makes the first one of a large cluster late. */
+    /**
+     * Requests the overview once. Otherwise cold code, here and in the manager, delays the first overview of a large
+     * cluster.
+     */
     void warmUp() {
         try (MessageStream<ByteString> stream = open("WatchCluster", UiJson.of(_ -> {}), 0)) {
             byte[] _ = next(stream);
         } catch (IOException | CommandException e) {
-            // The page says it, if it lasts.
+            // The page reports the error if it persists.
         }
     }
 
@@ -65,7 +71,7 @@ final class ControlProxy {
             try {
                 return client.streams().passOn(method, request, tries);
             } catch (IOException e) {
-                // What a living manager said is worth more than how a dead one is missing.
+                // Prefer the error from a live manager to the connection error from a dead one.
                 boolean answered = e.getCause() instanceof ControlException;
                 if (answered || (!said && client.managerCount() == 1)) {
                     trouble = String.valueOf(e.getMessage());

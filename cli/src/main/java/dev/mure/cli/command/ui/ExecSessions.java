@@ -18,11 +18,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code Exec} for browsers, which can't go on sending in a request whose answer has begun. The page names its shell with {@code id}:
+ * {@code Exec} for browsers, which cannot keep sending a request body once its response has started. The page
+ * identifies its shell with {@code id}:
  * <ul>
- * <li>{@code /shell/start?id&task&word…&rows&columns} answers with a stream of {@code TaskOutput}, and the command ends with it;
- * <li>{@code /shell/input?id} has the bytes that were typed;
- * <li>{@code /shell/size?id&rows&columns}.
+ * <li>{@code /shell/start?id&task&word…&rows&columns} responds with a stream of {@code TaskOutput}; the command
+ *     terminates when the stream ends.
+ * <li>{@code /shell/input?id} carries the typed bytes.
+ * <li>{@code /shell/size?id&rows&columns} resizes the terminal.
  * </ul>
  */
 final class ExecSessions {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The files of the pages, which are in the jar beside this class. */
+/** Serves the static files of the web UI, which are resources next to this class. */
 final class StaticFiles {
     private static final Pattern FILE = Pattern.compile("(?:/[a-z-]+)+\\.(html|js|css|svg)");
     private static final Map<String, String> TYPES =

@@ -14,7 +14,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure ui}: the cluster in a browser. */
+/** {@code mure ui}: serves the web UI. */
 public final class UiCommand implements Command {
     private static final int MAX_PORT = 65_535;
 
@@ -33,7 +33,7 @@ public final class UiCommand implements Command {
         Flags flags = invocation.flags();
         flags.noArguments();
         int port = flags.has("--port") ? flags.count("--port", MAX_PORT) : 0;
-        // Else a wrong address or certificate would be told only in the browser.
+        // Otherwise a wrong address or certificate would be reported only in the browser.
         GetSwarmStatusResponse _ = invocation.client().call(GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
                 GetSwarmStatusResponse.getDefaultInstance());
         try (UiServer server =
@@ -55,7 +55,7 @@ public final class UiCommand implements Command {
         return ExitCode.OK;
     }
 
-    /** Whether a browser was started. */
+    /** Opens the address in a browser; returns true if one was started. */
     private static boolean open(String address, CliEnvironment environment) {
         String opener = environment.variable("BROWSER");
         if (opener == null && System.getProperty("os.name", "").startsWith("Mac")) {

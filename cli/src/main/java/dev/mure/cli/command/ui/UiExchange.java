@@ -19,11 +19,11 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One request of a browser and its answer, whole or as a stream of the Connect protocol. */
+/** One browser request and its response, either unary or a stream in the Connect protocol. */
 final class UiExchange {
     private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
             + " img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
-    /** Managers take no more. */
+    /** The largest request that managers accept. */
     private static final int MAX_REQUEST_BYTES = 4 << 20;
     private static final Duration PING_PERIOD = Duration.ofSeconds(1);
     private static final int MESSAGE = 0;
@@ -33,9 +33,9 @@ final class UiExchange {
     private final HttpExchange http;
     private boolean streaming;
 
-    /** Where the messages of a stream come from. */
+    /** Supplies the messages of a stream. */
     interface Source {
-        /** Null at the end. */
+        /** Returns the next message; null at the end of the stream. */
         byte @Nullable [] next();
     }
 
@@ -51,12 +51,12 @@ final class UiExchange {
         return Objects.requireNonNullElse(http.getRequestURI().getRawPath(), "");
     }
 
-    /** Empty if there is none. */
+    /** Returns a request header; empty if it is absent. */
     String header(String name) {
         return Objects.requireNonNullElse(http.getRequestHeaders().getFirst(name), "");
     }
 
-    /** The values of that name in the query. */
+    /** Returns the values of a query parameter. */
     List<String> parameters(String name) {
         return Stream.of(Objects.requireNonNullElse(http.getRequestURI().getRawQuery(), "").split("&"))
                 .filter(pair -> pair.startsWith(name + '='))
@@ -82,9 +82,10 @@ final class UiExchange {
     }
 
     /**
-     * Sends all that comes. That a browser has gone is noticed only by writing to it, so pings go between the messages.
+     * Streams all messages of the source. Sends pings in between, because a disconnected browser is detected only by
+     * writing to it.
      *
-     * @param origin what the source waits for; closed when nobody listens any more
+     * @param upstream the stream that the source reads from; closed when the browser disconnects
      */
     void stream(Source source, Closeable origin) throws IOException {
         begin(200, "application/connect+json", 0);
@@ -96,7 +97,7 @@ final class UiExchange {
             }
             send(END, UiJson.of(_ -> {}));
         } finally {
-            // Not while it writes: that would close the connection.
+            // Do not interrupt the pinger during a write, which would close the connection.
             synchronized (this) {
                 pinger.interrupt();
             }
@@ -110,7 +111,7 @@ final class UiExchange {
                 Thread.sleep(PING_PERIOD);
             }
         } catch (IOException | InterruptedException e) {
-            // The stream is over.
+            // The stream has ended.
         }
     }
 
@@ -124,7 +125,7 @@ final class UiExchange {
         out.flush();
     }
 
-    /** Says it as a manager would. */
+    /** Sends the error in the same format as a manager. */
     void fail(CommandException failure) throws IOException {
         Code code = failure instanceof ControlException refusal
                 ? refusal.code()

@@ -5,10 +5,10 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 
-/** The few small objects that the server says by itself. */
+/** Builds the few small JSON objects that the UI server produces itself. */
 final class UiJson {
 
-    /** Writes what is between the braces. */
+    /** Writes the members of an object. */
     interface Members {
         void writeTo(JsonWriter json) throws IOException;
     }

@@ -20,18 +20,24 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 
 /**
- * Who gets what. Everybody on the machine reaches the port, and any site can make a browser call it: files are for all who call the machine by a
- * name of its own, anything else for those with the key. It is a header and no cookie, which pages on other ports would get too.
+ * The web UI's HTTP server and its access control.
+ *
+ * <p>Every local user can reach the port, and any site can make a browser call it. Every request must therefore have a
+ * loopback {@code Host} header, and all but static files also require the key. The key is sent in a header, because a
+ * cookie would also go to pages on other ports.
  */
 final class UiServer implements AutoCloseable {
-    /** With any port, for a tunnel may have another. */
+    /** Accepts any port, because a tunnel may use a different one. */
     private static final Pattern OWN_HOST = Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:\\d{1,5})?");
     private static final int KEY_BYTES = 16;
 
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final String key = secret();
-    /** For the command line of a browser, which all users of the machine can read: it is exchanged for the key, once. */
+    /**
+     * Single-use token that is exchanged for the key. Used in the browser's command line, which all local users can
+     * read.
+     */
     private final String ticket = secret();
     private final AtomicBoolean ticketUsed = new AtomicBoolean();
     private final ControlProxy relay;
@@ -48,12 +54,14 @@ final class UiServer implements AutoCloseable {
     }
 
     /**
-     * @param port 0 = a free one
-     * @param managerFlags for the command lines that the pages show
+     * Starts the server.
+     *
+     * @param port 0 for any free port
+     * @param managerFlags the flags to include in the command lines that the UI shows
      */
     static UiServer start(int port, ControlClient client, String context, List<String> managerFlags)
             throws IOException {
-        // Else the body of each answer would wait 40 ms for its head to be acknowledged.
+        // Otherwise the body of each response would wait 40 ms for the acknowledgement of its headers.
         System.setProperty("sun.net.httpserver.nodelay", "true");
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 0);
         UiServer ui = new UiServer(server, client, context, managerFlags);
@@ -69,7 +77,7 @@ final class UiServer implements AutoCloseable {
         return HexFormat.of().formatHex(bytes);
     }
 
-    /** For the time in which a browser starts; returns at once. */
+    /** Warms up in the background while the browser starts; returns immediately. */
     void warmUp() {
         threads.execute(relay::warmUp);
     }
@@ -78,12 +86,15 @@ final class UiServer implements AutoCloseable {
         return server.getAddress().getPort();
     }
 
-    /** What stands behind {@code #} is in no request, and so in no log. */
+    /**
+     * Returns the URL with the key. The key is in the fragment, which is never sent in a request, and so is never
+     * logged.
+     */
     String address() {
         return "http://127.0.0.1:" + port() + "/#key=" + key;
     }
 
-    /** One that lets in only the first who comes with it. */
+    /** Returns a URL that admits only the first client that uses it. */
     String addressForOnce() {
         return "http://127.0.0.1:" + port() + "/#key=" + ticket;
     }

@@ -1,4 +1,4 @@
-/** {@code mure ui}: a server on the user's own machine that has the pages, and passes their calls on to the managers. */
+/** {@code mure ui}: a server on the user's host that serves the web UI and proxies its calls to the managers. */
 @NullMarked
 package dev.mure.cli.command.ui;
 

@@ -5,7 +5,7 @@ import dev.mure.cli.command.CommandGroup;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The noun {@code volume}. */
+/** The {@code volume} command group. */
 public final class VolumeCommands implements CommandGroup {
     @Override
     public String description() {

@@ -11,9 +11,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A volume as {@code inspect} shows it: Docker's JSON, and the nodes that have it in place of a path on one. */
+/**
+ * Builds the {@code inspect} output of a volume: Docker's JSON, with the nodes that hold the volume instead of a mount
+ * point.
+ */
 final class VolumeDocument {
-    /** Of all that the cluster keeps an eye on. */
+    /** The driver of all volumes that the cluster tracks. */
     static final String DRIVER = "local";
 
     private VolumeDocument() {}

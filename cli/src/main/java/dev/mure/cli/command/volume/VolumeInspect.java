@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure volume inspect}. What is found is printed even if something else is not. */
+/** {@code mure volume inspect}. Prints the volumes that exist, even if others are not found. */
 final class VolumeInspect implements Command {
     @Override
     public CommandSpec spec() {

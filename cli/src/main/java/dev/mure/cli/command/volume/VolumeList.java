@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure volume ls}: a row for each node that has one. */
+/** {@code mure volume ls}: prints one row for each volume and node that holds it. */
 final class VolumeList implements Command {
 
     private record Row(VolumeView volume, VolumeNode node) {}
@@ -92,7 +92,7 @@ final class VolumeList implements Command {
         return false;
     }
 
-    /** A part of it will do, as with Docker. */
+    /** Matches substrings, as Docker does. */
     private static boolean hasName(List<String> wanted, String name) {
         for (String part : wanted) {
             if (name.contains(part)) {
@@ -132,7 +132,9 @@ final class VolumeList implements Command {
         return listing;
     }
 
-    /** While nothing is wrong the table has no column for it. */
+    /**
+     * Returns the status of a volume on a node; empty if nothing is wrong. The table omits the column if all are empty.
+     */
     static String status(VolumeNode node) {
         if (node.getRemoved()) {
             return "node was removed";

@@ -11,7 +11,7 @@ import dev.mure.v1.RemoveVolumeRequest;
 import dev.mure.v1.RemoveVolumeResponse;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code mure volume rm}. What can be removed is, even if something else can't. */
+/** {@code mure volume rm}. Continues with the remaining volumes if one cannot be removed. */
 final class VolumeRemove implements Command {
     @Override
     public CommandSpec spec() {

@@ -1,4 +1,4 @@
-/** {@code mure volume …}: where the data of services is. */
+/** {@code mure volume …}: locates and manages the data of services. */
 @NullMarked
 package dev.mure.cli.command.volume;
 

@@ -20,16 +20,16 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The networks, configs and secrets that services need in Mure. What is there already is used. */
+/** Plans the networks, configs and secrets that imported services need in Mure. Existing ones are reused. */
 public final class ImportDependencies {
 
-    /** Marks the networks that an import made: the way back removes no others. */
+    /** Marks the networks that an import created; a rollback removes only these. */
     public static final Label IMPORTED = Label.newBuilder().setKey("mure.imported").setValue("true").build();
 
     private final SwarmInventory swarm;
     private final MureInventory mure;
     private final PlanFindings findings;
-    /** One may be used in several steps. */
+    /** Configs that are already planned, because several steps may use the same config. */
     private final Set<String> plannedConfigs = new HashSet<>();
 
     ImportDependencies(SwarmInventory swarm, MureInventory mure, PlanFindings findings) {
@@ -38,12 +38,12 @@ public final class ImportDependencies {
         this.findings = findings;
     }
 
-    /** Those to make. */
     List<CreateNetworkRequest> networks(List<SwarmService> services) {
         List<SwarmNetwork> used = services.stream().flatMap(service -> swarm.networksOf(service).stream())
                 .filter(SwarmNetwork::isOverlay).distinct().toList();
         used.forEach(this::check);
-        // Mure cuts a range into a part for each node, for which Swarm's /24 is too small. A free one also clashes with nothing.
+        // Let Mure choose the subnet: it splits the range into one part per node, for which Swarm's /24 is too small. A
+        // free range also avoids conflicts.
         return used.stream().filter(network -> !mure.networks().containsKey(network.name()))
                 .map(network -> CreateNetworkRequest.newBuilder()
                         .setName(network.name())
@@ -72,7 +72,6 @@ public final class ImportDependencies {
         }
     }
 
-    /** Those to make. */
     List<CreateFileRequest> configs(List<SwarmService> services) {
         List<CreateFileRequest> missing = new ArrayList<>();
         for (CreateFileRequest config : used(services, swarm.configs(),

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The way to Mure from wherever things stand, so a run that was cut off needs no memory. */
+/**
+ * Plans the import into Mure from the current state of both clusters, so an interrupted run can resume without saved
+ * state.
+ */
 public final class ImportPlan {
 
     private final SwarmInventory swarm;
@@ -22,14 +25,18 @@ public final class ImportPlan {
     private final List<ImportStep> steps = new ArrayList<>();
     private final List<UpdateNodeRequest> labels;
 
-    /** @param wanted names of services or stacks; empty for all */
+    /**
+     * Builds the plan.
+     *
+     * @param requested names of services or stacks; empty for all
+     */
     public ImportPlan(SwarmInventory swarm, MureInventory mure, List<String> wanted) {
         this.swarm = swarm;
         this.mure = mure;
         this.machines = new NodeMapping(swarm, mure);
         this.belongings = new ImportDependencies(swarm, mure, findings);
         List<String> staying = new ArrayList<>();
-        // What was begun does not answer, so it goes first.
+        // Groups in progress go first, because their services are down.
         MigrationGroups.of(swarm, wanted, findings).stream().sorted(Comparator.comparing(group -> !isBegun(group)))
                 .forEach(group -> {
                     List<String> reasons = isBegun(group) ? List.of() : new UnsupportedServices(swarm, machines).reasons(group);
@@ -42,7 +49,7 @@ public final class ImportPlan {
         swarm.unreadable().stream()
                 .filter(service -> wanted.isEmpty() || wanted.stream().anyMatch(name -> MigrationGroups.isMeant(service, name)))
                 .forEach(service -> staying.add(UnsupportedServices.reason(service) + "; it stays in the swarm"));
-        // They block a run only if they were asked for by name, or if nothing else is left to move.
+        // Skipped services block a run only if services were requested by name, or if nothing else is left to move.
         staying.forEach(wanted.isEmpty() && !steps.isEmpty() ? findings::note : findings::obstacle);
         if (!steps.isEmpty()) {
             machines.check(
@@ -57,7 +64,7 @@ public final class ImportPlan {
         return List.copyOf(steps);
     }
 
-    /** What nodes get before the first step. */
+    /** Returns the node label updates to apply before the first step. */
     public List<UpdateNodeRequest> labels() {
         return labels;
     }
@@ -87,7 +94,7 @@ public final class ImportPlan {
                 findings.note(service.name() + ": was moved, and is in Mure no longer; to run it in the swarm: "
                         + swarm.wayBack(service));
             } else {
-                // What an earlier run only prepared is made anew: the swarm went on meanwhile.
+                // Recreate a service that an earlier run only prepared: the swarm may have changed since.
                 inspection.move().ifPresent(fresh::add);
             }
         }
@@ -100,7 +107,9 @@ public final class ImportPlan {
         }
     }
 
-    /** A pipeline that still deploys to the swarm wakes it there. */
+    /**
+     * Checks that an imported service does not also run in the swarm: a pipeline that still deploys there restarts it.
+     */
     private void checkArrived(SwarmService service) {
         if (swarm.tasksOf(service).stream().anyMatch(SwarmTask::isWanted)) {
             findings.obstacle(service.name() + ": was moved, and runs in the swarm again; end one of the two: "

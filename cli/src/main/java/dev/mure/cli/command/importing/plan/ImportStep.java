@@ -8,15 +8,18 @@ import dev.mure.v1.UpdateNodeRequest;
 import java.util.List;
 
 /**
- * Services that move to Mure together, with what has to be made for them.
+ * Services that move to Mure together, with the objects to create for them.
  *
- * @param begun an earlier run has stopped some of them in the swarm
+ * @param inProgress true if an earlier run has stopped some of the services in the swarm
  */
 public record ImportStep(List<ServiceMove> moves, boolean begun, List<CreateNetworkRequest> networks,
         List<CreateFileRequest> configs,
         List<CreateServiceRequest> services) {
 
-    /** What managers are to try. Secrets and configs may not be there yet: the plan itself looks after them. */
+    /**
+     * Builds the dry-run request for the managers. Secrets and configs are omitted because they may not exist yet; the
+     * plan checks them itself.
+     */
     public PlanImportRequest trial(List<UpdateNodeRequest> labels) {
         PlanImportRequest.Builder trial =
                 PlanImportRequest.newBuilder().addAllNodes(labels).addAllNetworks(networks).addAllServices(services);

@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/** Which services move together: the networks of the swarm and those of Mure don't reach each other. */
+/** Groups the services that must move together, because the swarm's networks and Mure's are not connected. */
 final class MigrationGroups {
 
     private MigrationGroups() {}
 
     /**
-     * Those that overlay networks link, by name.
+     * Returns the groups of services connected by overlay networks, sorted by name.
      *
-     * @param wanted names of services or stacks, of which a group has to have one; empty for all
+     * @param requested names of services or stacks, at least one of which a group must contain; empty for all
      */
     static List<List<SwarmService>> of(SwarmInventory swarm, List<String> wanted, PlanFindings findings) {
         for (String name : wanted) {

@@ -12,12 +12,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the cluster has.
+ * Snapshot of the Mure cluster for planning an import.
  *
- * @param imports those that are not removed, by the id of their service in the swarm
- * @param networks by name
- * @param configs by name: the content of those that the swarm has too
- * @param secrets their names
+ * @param imports the imports that are not removed, by swarm service id
+ * @param networks the networks, by name
+ * @param configs the content of the configs that also exist in the swarm, by name
+ * @param secrets the names of the secrets
  */
 public record MureInventory(List<Node> nodes, Map<String, ImportView> imports, Map<String, Network> networks,
         Map<String, ByteString> configs, Set<String> secrets) {

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Which node of Mure is which of the swarm. Its engine says so: names and addresses don't prove that the volumes are the same. */
+/**
+ * Maps swarm nodes to Mure nodes by the swarm node id that each engine reports. Matching names or addresses would not
+ * prove that the volumes are the same.
+ */
 final class NodeMapping {
 
     /** Engine labels become node labels with this prefix, which works with agents of any version. */
@@ -29,7 +32,7 @@ final class NodeMapping {
         swarm.nodes().forEach(node -> inSwarm.put(node.id(), node));
         for (Node node : mure.nodes()) {
             byId.put(node.getId(), node);
-            // A machine that joined anew has left a node behind that is down.
+            // A host that rejoined has left a stale node that is down; prefer the ready node.
             bySwarmId.merge(node.getDescription().getSwarmNodeId(), node, (one, other) -> isReady(one) ? one : other);
         }
         bySwarmId.remove("");
@@ -47,30 +50,34 @@ final class NodeMapping {
         return Optional.ofNullable(inSwarm.get(swarmId));
     }
 
-    /** The swarm's id for a node of Mure; its own where the swarm does not know it. */
+    /** Returns the swarm id of a Mure node, or the given id if the node is not in the swarm. */
     String swarmId(String id) {
         return Optional.ofNullable(byId.get(id)).map(node -> node.getDescription().getSwarmNodeId())
                 .filter(known -> !known.isEmpty()).orElse(id);
     }
 
-    /** For people. */
+    /** Returns the human-readable name of a node. */
     String name(String swarmId) {
         return inMure(swarmId).or(() -> Optional.ofNullable(byId.get(swarmId))).map(Node::getName)
                 .or(() -> inSwarm(swarmId).map(SwarmNode::hostname)).orElse(swarmId);
     }
 
-    /** The same, each once. */
+    /** Returns the distinct names of the nodes, sorted and comma-separated. */
     String names(List<String> swarmIds) {
         return swarmIds.stream().map(this::name).distinct().sorted().collect(Collectors.joining(", "));
     }
 
-    /** What Mure calls the machine with that host name. */
+    /** Returns Mure's name for the node with this swarm hostname. */
     String renamed(String hostname) {
         return swarm.nodes().stream().filter(node -> node.hostname().equalsIgnoreCase(hostname))
                 .flatMap(node -> inMure(node.id()).stream()).map(Node::getName).findFirst().orElse(hostname);
     }
 
-    /** @param used the swarm's nodes that have tasks which are to move */
+    /**
+     * Adds findings for swarm nodes that have no ready agent, or a different availability in Mure.
+     *
+     * @param used the ids of the swarm nodes that have tasks to move
+     */
     void check(Set<String> used, PlanFindings findings) {
         for (SwarmNode node : swarm.nodes()) {
             Optional<Node> ours = inMure(node.id()).filter(NodeMapping::isReady);
@@ -93,7 +100,7 @@ final class NodeMapping {
         }
     }
 
-    /** The labels that Mure's nodes lack. One that somebody has set there stays. */
+    /** Returns updates that add the labels that Mure's nodes lack. A label already set in Mure is not overwritten. */
     List<UpdateNodeRequest> labels(PlanFindings findings) {
         return swarm.nodes().stream()
                 .flatMap(node -> inMure(node.id()).map(ours -> labels(node, ours, findings)).stream())

@@ -9,24 +9,26 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Brings the slots of a parked service back to the nodes that have their data. Swarm knows nothing of data, and can't be told a node for a slot. But it
- * gives a new slot to the node with fewest tasks of the service, and leaves a task alone whose node still meets the constraints. So nodes are allowed one
- * by one, each with the next replicas, and at last the constraints go again.
+ * Returns the slots of a parked service to the nodes that hold their data.
+ *
+ * <p>Swarm does not track data and cannot pin a slot to a node. However, it places a new slot on the node with the
+ * fewest tasks of the service, and does not move a task whose node still meets the constraints. Nodes are therefore
+ * allowed one at a time, each together with the next replicas, and the extra constraints are removed at the end.
  */
 public final class PlacementRestorer {
 
-    /** What to do now. */
+    /** The next action to take on the service. */
     public sealed interface Next {}
 
-    /** The service gets that spec. */
+    /** Updates the service to this spec. */
     public record Update(String spec) implements Next {}
 
-    /** Nothing, until that is over. */
+    /** Waits until the given reason no longer applies. */
     public record Wait(String reason) implements Next {}
 
     private PlacementRestorer() {}
 
-    /** For a service that is returning, and of which Mure runs nothing any more. */
+    /** Returns the next action for a service that is being rolled back and no longer has tasks in Mure. */
     public static Next next(SwarmInventory swarm, SwarmService service, List<SwarmTask> tasks) {
         boolean global = service.spec().hasGlobal();
         List<SwarmTask> wanted = tasks.stream().filter(SwarmTask::isWanted).toList();
@@ -60,14 +62,17 @@ public final class PlacementRestorer {
         while (next < Math.min(replicas, nodes.size()) && allowed.contains(nodes.get(next))) {
             next++;
         }
-        // All constraints have to hold, so several nodes can only be named by the others.
+        // Constraints are ANDed, so allowing several nodes requires excluding all the others.
         return new Update(service.steered(next, allowed.size() == 1
                 ? List.of("node.id==" + nodes.getFirst())
                 : swarm.nodes().stream().map(SwarmNode::id).filter(node -> !allowed.contains(node))
                         .map("node.id!="::concat).toList()));
     }
 
-    /** Every node gets a task again. Where each slot has a volume of its own that is not enough: it has to be the same slot. */
+    /**
+     * Returns a warning if a slot may be restored to the wrong node. Every node gets a task again, but with per-slot
+     * volumes it must also be the same slot.
+     */
     static Optional<String> doubt(SwarmService service, List<String> nodes) {
         List<String> later = nodes.stream().dropWhile(node -> node.equals(nodes.getFirst())).toList();
         boolean certain = later.isEmpty() || Set.copyOf(nodes).size() == later.size() + 1;

@@ -5,19 +5,19 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What a user has to know before anything moves: one line each, and each once. */
+/** The errors, risks and notes that the user must see before anything moves: one line each, without duplicates. */
 public final class PlanFindings {
 
     private final Set<String> obstacles = new LinkedHashSet<>();
     private final Set<String> risks = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
 
-    /** Nothing moves until it is mended. */
+    /** Adds a problem that blocks the run until it is fixed. */
     public void obstacle(String line) {
         obstacles.add(line);
     }
 
-    /** Nothing moves until it is mended or accepted. */
+    /** Adds a problem that blocks the run until it is fixed or accepted with {@code --force}. */
     void risk(String line) {
         risks.add(line);
     }
@@ -26,13 +26,13 @@ public final class PlanFindings {
         notes.add(line);
     }
 
-    /** What keeps everything where it is. */
+    /** Returns the findings that block the run. */
     public List<String> blockers(boolean forced) {
         return Stream.concat(obstacles.stream(),
                 risks.stream().filter(_ -> !forced).map(risk -> risk + " (--force accepts that)")).toList();
     }
 
-    /** The rest. */
+    /** Returns the findings that do not block the run. */
     public List<String> notes(boolean forced) {
         return Stream.concat(risks.stream().filter(_ -> forced), notes.stream()).toList();
     }

@@ -6,7 +6,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** The way back to the swarm from wherever things stand: each slot to the node where its data is now. */
+/**
+ * Plans the rollback to the swarm from the current state of both clusters. Each slot goes to the node that now holds
+ * its data.
+ */
 public final class ReverseImportPlan {
 
     private final SwarmInventory swarm;
@@ -15,7 +18,11 @@ public final class ReverseImportPlan {
     private final NodeMapping machines;
     private final List<List<ServiceMove>> steps;
 
-    /** @param wanted names of services or stacks; empty for all */
+    /**
+     * Builds the plan.
+     *
+     * @param requested names of services or stacks; empty for all
+     */
     public ReverseImportPlan(SwarmInventory swarm, MureInventory mure, List<String> wanted) {
         this.swarm = swarm;
         this.mure = mure;
@@ -28,13 +35,13 @@ public final class ReverseImportPlan {
                 .toList();
     }
 
-    /** The names of those among the wanted whose way back was begun and not ended. */
+    /** Returns the names of the services in the requested groups whose rollback has started but not finished. */
     public static List<String> unfinished(SwarmInventory swarm, List<String> wanted) {
         return MigrationGroups.of(swarm, wanted, new PlanFindings()).stream().flatMap(List::stream).filter(SwarmService::isReturning)
                 .map(SwarmService::name).toList();
     }
 
-    /** What goes back together. */
+    /** Returns the groups of services that are rolled back together. */
     public List<List<ServiceMove>> steps() {
         return steps;
     }

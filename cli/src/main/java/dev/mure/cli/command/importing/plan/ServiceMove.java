@@ -5,20 +5,21 @@ import dev.mure.v1.Mount;
 import java.util.List;
 
 /**
- * A service that goes from one side to the other.
+ * A service that moves between the swarm and Mure, in either direction.
  *
- * @param nodeIds the swarm's ids of the nodes that have its slots, in their order
- * @param nodes their names, for people
- * @param finished it has done its work. It is left alone in the swarm, where any change would run it again
+ * @param nodeIds the swarm ids of the nodes that hold its slots, in slot order
+ * @param nodeNames the human-readable names of those nodes
+ * @param finished true if the service has run to completion. It is then left untouched in the swarm, where any change
+ *     would run it again
  */
 public record ServiceMove(SwarmService service, List<String> nodeIds, String nodes, boolean finished) {
 
-    /** Those of some moves. */
+    /** Returns the services of the given moves. */
     public static List<SwarmService> services(List<ServiceMove> moves) {
         return moves.stream().map(ServiceMove::service).toList();
     }
 
-    /** The names of the volumes that it keeps. */
+    /** Returns the names of the service's named volumes. */
     public List<String> volumes() {
         return service.spec().getTask().getContainer().getMountsList().stream()
                 .filter(mount -> mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty())

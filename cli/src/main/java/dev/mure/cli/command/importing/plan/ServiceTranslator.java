@@ -15,7 +15,10 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The request that makes a service of the swarm in Mure: names in place of the swarm's ids, and exactly the image that runs. */
+/**
+ * Translates a swarm service into the request that creates it in Mure: replaces swarm ids with names, and pins the
+ * exact image that is running.
+ */
 final class ServiceTranslator {
 
     private static final Pattern CONSTRAINT = Pattern.compile("\\s*([^\\s=!]+)\\s*([=!]=)\\s*(.*?)\\s*");
@@ -36,7 +39,8 @@ final class ServiceTranslator {
         Arrival.Builder arrival = request.getArrivalBuilder().setSwarmServiceId(move.service().id());
         move.nodeIds().forEach(node -> machines.inMure(node).map(Node::getId).ifPresent(arrival::addNodeIds));
         ServiceSpec.Builder spec = request.getSpecBuilder();
-        // Fewer than in the swarm only where it has done its work, or an obstacle says why.
+        // The count is lower than in the swarm only if the service has run to completion, or if the plan has an error
+        // that explains it.
         if (spec.hasReplicatedJob()) {
             spec.clearUpdate().clearRollback().getReplicatedJobBuilder().setTotalCompletions(arrival.getNodeIdsCount());
         } else if (spec.hasReplicated()) {

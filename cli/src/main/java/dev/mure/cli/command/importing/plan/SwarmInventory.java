@@ -13,14 +13,14 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * What the swarm has.
+ * Snapshot of the swarm for planning an import.
  *
- * @param address of its manager's engine, as the user typed it
- * @param tasks by the id of their service
- * @param networks by what services call them
- * @param configs by name
- * @param secrets by name, without their content
- * @param unreadable those that are missing in {@code services}
+ * @param address the address of a manager's engine, as the user typed it
+ * @param tasks the tasks, by service id
+ * @param networks the networks, by the target with which services reference them
+ * @param configs the configs, by name
+ * @param secrets the secrets, by name, without their content
+ * @param unreadable the services that could not be parsed, and so are missing from {@code services}
  */
 public record SwarmInventory(String address, List<SwarmNode> nodes, List<SwarmService> services,
         Map<String, List<SwarmTask>> tasks,
@@ -40,25 +40,28 @@ public record SwarmInventory(String address, List<SwarmNode> nodes, List<SwarmSe
                 .toList();
     }
 
-    /** The overlay networks that any of them is in. */
+    /** Returns the overlay networks that any of the given services is attached to. */
     public List<SwarmNetwork> overlaysOf(List<SwarmService> some) {
         return some.stream().flatMap(service -> networksOf(service).stream()).filter(SwarmNetwork::isOverlay).distinct()
                 .toList();
     }
 
-    /** Whether it matters on which nodes its tasks are: they have data there, or clients call them there. */
+    /**
+     * True if the placement of the service's tasks matters, because they have data on their nodes or clients connect to
+     * those nodes directly.
+     */
     public boolean isBoundToNodes(SwarmService service) {
         TaskSpec task = service.spec().getTask();
         return task.getPortsCount() > 0 || networksOf(service).stream().anyMatch(SwarmNetwork::isHost)
                 || task.getContainer().getMountsList().stream().anyMatch(mount -> !mount.getSource().isEmpty());
     }
 
-    /** A command of Docker's that reaches this swarm, whatever {@code DOCKER_HOST} is by now. */
+    /** Returns a Docker command line that addresses this swarm, regardless of the current {@code DOCKER_HOST}. */
     String docker(String command) {
         return "docker -H " + ShellQuoting.quoted(address) + " " + command;
     }
 
-    /** The command that takes a service back. */
+    /** Returns the command line that rolls a service back to the swarm. */
     public String wayBack(SwarmService service) {
         return "mure import --from " + ShellQuoting.quoted(address) + " --back " + service.name();
     }

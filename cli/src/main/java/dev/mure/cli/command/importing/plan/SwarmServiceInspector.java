@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds out where a service runs in the swarm, and whether it would lose anything by moving. */
+/** Determines where a service runs in the swarm, and whether it would lose anything by moving. */
 final class SwarmServiceInspector {
 
     private final SwarmInventory swarm;
@@ -33,7 +33,7 @@ final class SwarmServiceInspector {
                 tasks.stream().filter(SwarmTask::runs).sorted(Comparator.comparingLong(SwarmTask::slot)).toList();
     }
 
-    /** Empty if it stays in the swarm. */
+    /** Plans the move of the service; empty if it stays in the swarm. */
     Optional<ServiceMove> move() {
         boolean finished = isFinished();
         if (isJob() && !finished) {
@@ -61,7 +61,10 @@ final class SwarmServiceInspector {
         return spec.hasReplicatedJob() || spec.hasGlobalJob();
     }
 
-    /** Before there were jobs people wrote services that are not restarted, and many still do. */
+    /**
+     * True if the service has run to completion. Besides jobs, this covers services that are not restarted, which
+     * predate jobs and are still widely used in their place.
+     */
     boolean isFinished() {
         RestartPolicy.Condition restart = spec.getTask().getRestart().getCondition();
         boolean once = (restart == RestartPolicy.Condition.NONE || restart == RestartPolicy.Condition.ON_FAILURE)
@@ -69,7 +72,10 @@ final class SwarmServiceInspector {
         return (isJob() || once) && tasks.stream().noneMatch(task -> task.isWanted() || task.isAlive());
     }
 
-    /** Only a task that runs says where its data is, and only one on a node that answers can be seen to end. */
+    /**
+     * Checks that all tasks run on reachable nodes: only a running task shows where its data is, and its termination
+     * can be observed only on a reachable node.
+     */
     private void checkTasks() {
         long wanted = spec.hasGlobal()
                 ? tasks.stream().filter(SwarmTask::isWanted).count()

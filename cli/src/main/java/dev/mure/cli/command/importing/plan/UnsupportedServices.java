@@ -9,14 +9,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds the services that Mure cannot run, whatever the state of the swarm. They stay there with all that share a network with them. */
+/**
+ * Finds the services that Mure cannot run, regardless of the state of the swarm. They stay in the swarm, together with
+ * all services that share a network with them.
+ */
 record UnsupportedServices(SwarmInventory swarm, NodeMapping machines) {
 
     static String reason(UnreadableService service) {
         return service.name() + ": Mure cannot read its spec: " + service.reason();
     }
 
-    /** Returns a line for each reason why the group has to stay; none if it can move. */
+    /** Returns one line for each reason why the group must stay in the swarm; empty if it can move. */
     List<String> reasons(List<SwarmService> group) {
         List<String> reasons = new ArrayList<>();
         List<SwarmNetwork> overlays = swarm.overlaysOf(group);

@@ -1,4 +1,7 @@
-/** What is to move between a Docker Swarm and Mure, in which steps, and what speaks against it. Pure: both sides come as values. */
+/**
+ * Plans an import: the services to move between a Docker Swarm and Mure, the steps, and the problems that block them.
+ * Pure: both clusters are passed in as values.
+ */
 @NullMarked
 package dev.mure.cli.command.importing.plan;
 

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Does faults to a cluster, one at a time, and holds what is seen against what should be. */
+/** Injects faults into a cluster, one at a time, and compares the observed state with the expected state. */
 final class FaultInjector {
-    /** For an election that is under way when somebody names the leader. */
+    /** Maximum time to wait for an election in progress when a fault targets the leader. */
     private static final Duration ELECTION = Duration.ofSeconds(30);
 
     private final LocalCluster cluster;
@@ -48,7 +48,7 @@ final class FaultInjector {
                 Instant.now());
     }
 
-    /** Refuses what this lab can't do at any time. */
+    /** Rejects a fault that this lab can never inject, whatever its current state. */
     synchronized void check(FaultAction fault) {
         List<LabNode> named = Stream.concat(fault.nodes().stream(), fault.others().stream())
                 .filter(word -> !isRole(word)).map(this::node).toList();
@@ -72,7 +72,7 @@ final class FaultInjector {
         List<LabNode> these = resolve(fault.nodes());
         List<LabNode> those = resolve(fault.others());
         if (fault.kind() == FaultAction.Kind.CLOCK || conditions().stream().anyMatch(node -> !node.clock().isZero())) {
-            // While the leader's clock is still the one by which it noted its election.
+            // Probe now, while the leader still has the clock with which it recorded its election.
             var _ = lookout.look(conditions());
         }
         LabResponse answer = switch (fault.kind()) {
@@ -134,7 +134,7 @@ final class FaultInjector {
         return nodes.stream().filter(node -> !node.isAlive()).toList();
     }
 
-    /** Each {@code follower} is another one. */
+    /** Resolves node names and roles to nodes. Each occurrence of {@code follower} selects a different follower. */
     private List<LabNode> resolve(List<String> words) {
         String leader = words.stream().anyMatch(FaultInjector::isRole) ? leader() : "";
         Set<String> names = new LinkedHashSet<>();

@@ -17,14 +17,14 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
 
-/** A lab from its start to its end. */
+/** Owns a lab from start to stop, and serves the requests of the lab commands. */
 public final class LabDaemon {
-    /** The orders beside faults: how to reach the cluster. */
+    /** Request for the details needed to connect to the cluster. Any request other than these constants is a fault. */
     public static final String WELCOME = "welcome";
-    /** The value of {@code MURE_HOST} alone. */
+    /** Request for the value of {@code MURE_HOST} only. */
     public static final String HOSTS = "hosts";
     public static final String STATUS = "status";
-    /** Before a fault: whether this lab has what it takes. */
+    /** Prefix for a fault: only checks that this lab supports it. */
     public static final String CHECK = "check";
     public static final String STOP = "stop";
 
@@ -39,13 +39,13 @@ public final class LabDaemon {
         this.welcome = LabReport.welcome(cluster);
     }
 
-    /** Which lab it is to be. */
+    /** The name, size and distribution of the lab to start. */
     public record Setup(String name, int managers, int agents, Distribution distribution) {}
 
     /**
-     * Returns when the lab was stopped.
+     * Runs a lab and returns when it has been stopped.
      *
-     * @param ready is told how to reach the cluster
+     * @param onReady receives the details needed to connect to the cluster
      */
     public static void keep(Setup setup, InterruptHooks interrupts, Consumer<LabResponse> ready)
             throws IOException, InterruptedException {
@@ -58,7 +58,10 @@ public final class LabDaemon {
         }
     }
 
-    /** Keeps a lab for one piece of work. If that fails the lab's files stay, since its logs say why. */
+    /**
+     * Runs a lab for the duration of one action. If the action fails, the lab's files are retained, because the logs
+     * show the cause.
+     */
     public static void keepDuring(Setup setup, InterruptHooks interrupts, Runnable work) throws IOException {
         try (ClusterFolder directory = ClusterFolder.create(LabSocket.prefix(setup.name()));
                 InterruptHooks.Registration _ = interrupts.before(directory::close);
@@ -66,7 +69,7 @@ public final class LabDaemon {
                 LocalCluster cluster = start(setup, directory, door).cluster) {
             try {
                 work.run();
-                // Not killed: only a JVM that ends in order writes its AOT cache.
+                // Terminate instead of killing: a JVM writes its AOT cache only on an orderly exit.
                 cluster.terminate();
             } catch (CommandException | LabFailure e) {
                 if (directory.isClosed()) {
@@ -79,7 +82,7 @@ public final class LabDaemon {
     }
 
     private static LabDaemon start(Setup setup, ClusterFolder directory, ServerSocketChannel door) {
-        // Only now that it listens, so that of two starts at the same time at least one sees the other.
+        // Check only after listening, so that at least one of two concurrent starts sees the other.
         if (LabSocket.find(setup.name()).size() > 1) {
             throw new CommandException(ExitCode.FAILURE,
                     "the lab '" + setup.name() + "' runs already: end it with 'mure lab stop --name "
@@ -94,7 +97,7 @@ public final class LabDaemon {
         try {
             while (true) {
                 SocketChannel connection = door.accept();
-                // The JVM waits for these, so whoever stopped the lab still gets the answer.
+                // The JVM waits for non-daemon threads, so the client that stopped the lab still gets its response.
                 Thread.ofPlatform().daemon(false).start(() -> LabSocket.answer(connection, this::obey));
             }
         } catch (IOException e) {

@@ -11,14 +11,14 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A node of a lab, which remembers what was done to it. */
+/** A node of a lab, with the faults currently applied to it. */
 final class LabNode {
     private final LocalCluster cluster;
     private final MureProcess process;
     private final Set<String> cutFrom = new TreeSet<>();
     private Duration clock = Duration.ZERO;
     private boolean diskFull;
-    /** What it means if the process is not there. */
+    /** The state to report if the process is not alive. */
     private Life end = Life.CRASHED;
     private boolean paused;
     private int pauses;
@@ -54,7 +54,11 @@ final class LabNode {
         end = Life.CRASHED;
     }
 
-    /** @param time zero for no end */
+    /**
+     * Pauses the process.
+     *
+     * @param duration zero to pause indefinitely
+     */
     synchronized void pause(Duration time) {
         process.pause();
         paused = true;
@@ -64,7 +68,7 @@ final class LabNode {
         }
     }
 
-    /** Unless a later pause has taken that one's place. */
+    /** Resumes the process, unless a later pause has superseded the given one. */
     private synchronized void resume(int pause) {
         if (paused && pause == pauses && isAlive()) {
             process.resume();
@@ -87,7 +91,7 @@ final class LabNode {
         end = Life.ENDED;
     }
 
-    /** After the cluster was healed. */
+    /** Clears this node's faults; called after the cluster has been healed. */
     synchronized void heal() {
         resume(pauses);
         cutFrom.clear();

@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.StringJoiner;
 
-/** What a lab says, as text and as JSON. */
+/** Builds the responses of a lab, as text and as JSON. */
 public final class LabReport {
     private LabReport() {}
 
@@ -45,7 +45,11 @@ public final class LabReport {
                         .put("pid", ProcessHandle.current().pid()));
     }
 
-    /** @param ran whether there was a lab */
+    /**
+     * Builds the response to a stop.
+     *
+     * @param wasRunning true if a lab was running
+     */
     public static LabResponse stopped(boolean ran) {
         return LabResponse.of(ran ? "The lab is stopped and removed.\n" : "No such lab runs.\n",
                 new TemplateObject().put("stopped", ran));

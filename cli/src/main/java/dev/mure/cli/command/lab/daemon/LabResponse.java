@@ -4,9 +4,9 @@ import dev.mure.node.template.TemplateObject;
 import dev.mure.node.template.JsonTreeWriter;
 
 /**
- * What a lab says to an order, for people and for programs.
+ * A lab's response to a request, as human-readable text and as JSON.
  *
- * @param unseen the first thing that people should see and do not; empty if there is none
+ * @param unmetExpectation the first expectation that is not met; empty if all are met
  */
 public record LabResponse(String text, String json, String unseen) {
     static LabResponse of(String text, TemplateObject document) {

@@ -28,17 +28,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
-/** The way from commands to the process that keeps a lab: a socket in the lab's directory, which only its user may enter. */
+/**
+ * The Unix socket through which commands reach the lab daemon. It is in the lab's directory, which only the owner can
+ * access.
+ */
 public record LabSocket(Path directory) {
-    /** An order may have to wait for the lab's start. */
+    /** Long, because a request may have to wait for the lab to start. */
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
-    /** What the names of a lab's directories begin with. Each start has another, so what clears away the last one can't touch it. */
+    /**
+     * Returns the name prefix of a lab's directories. Each start uses a new directory, so that cleanup of the previous
+     * one cannot affect it.
+     */
     static String prefix(String lab) {
         return "mure-lab-" + lab + ".";
     }
 
-    /** Those of this user's labs of that name which answer. What is left of others is removed. */
+    /** Returns this user's labs of that name that accept connections. Removes the directories of abandoned labs. */
     public static List<LabSocket> find(String lab) {
         List<LabSocket> found = new ArrayList<>();
         try (DirectoryStream<Path> directories =
@@ -72,7 +78,7 @@ public record LabSocket(Path directory) {
             ClusterFolder.sweep(directory);
             return false;
         } catch (SocketException e) {
-            // No socket yet, or none any more.
+            // The socket does not exist yet, or no longer exists.
             return false;
         }
     }
@@ -81,7 +87,10 @@ public record LabSocket(Path directory) {
         return UnixDomainSocketAddress.of(directory.resolve("lab.sock"));
     }
 
-    /** It gets its name only when it listens, lest it is taken for abandoned. */
+    /**
+     * Binds the socket. It is moved to its final name only once it is listening, so that it is not mistaken for an
+     * abandoned one.
+     */
     ServerSocketChannel listen() throws IOException {
         Path early = directory.resolve("new.sock");
         ServerSocketChannel door =
@@ -90,7 +99,11 @@ public record LabSocket(Path directory) {
         return door;
     }
 
-    /** Gives an order, in words without blanks. A refusal is thrown. */
+    /**
+     * Sends a request, whose tokens must not contain spaces.
+     *
+     * @throws CommandException if the daemon rejects the request or does not respond
+     */
     public LabResponse ask(List<String> order) {
         FutureTask<LabResponse> exchange = new FutureTask<>(() -> exchange(order));
         Thread.ofPlatform().daemon().start(exchange);
@@ -117,7 +130,7 @@ public record LabSocket(Path directory) {
         }
     }
 
-    /** The other end of {@link #ask}. */
+    /** Serves one connection: the server side of {@link #send}. */
     static void answer(SocketChannel connection, Function<List<String>, LabResponse> keeper) {
         try (connection) {
             String order = new DataInputStream(Channels.newInputStream(connection)).readUTF();
@@ -133,7 +146,7 @@ public record LabSocket(Path directory) {
                 out.writeUTF(LabFailure.line(e));
             }
         } catch (IOException e) {
-            // The command has gone, or only looked whether somebody is here.
+            // The client has disconnected, or was only checking that the daemon is alive.
         }
     }
 }

@@ -22,11 +22,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Finds out who leads and what it says of the others. Asks every manager that runs, also those that ought not to lead. */
+/**
+ * Finds the leader and the node statuses that it reports. Queries every running manager, including those that should
+ * not be leading.
+ */
 final class LeaderProbe {
     private static final Duration LIMIT = Duration.ofSeconds(2);
 
-    /** The cluster's own part of a {@link LabSnapshot}. */
+    /** The part of a {@link LabSnapshot} that the cluster itself reports. */
     record View(Optional<Leader> leader, Map<String, Shown> shown) {}
 
     private final LocalCluster cluster;
@@ -51,7 +54,7 @@ final class LeaderProbe {
             if (!own.hasLeaderSince()) {
                 return Optional.empty();
             }
-            // Such a read asks a majority.
+            // A linearizable read, which needs a quorum.
             List<NodeView> nodes =
                     door.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), LIMIT)
                             .getNodesList();

@@ -31,8 +31,8 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * A client that counts up in a label of the first node, and so knows how long writes had to wait and whether any were lost. It writes only
- * for a while after each fault, since every write is an event that the lab's users see.
+ * A client that increments a counter in a label of the first node, to measure write latency and to detect lost writes.
+ * It writes only for a short time after each fault, because every write produces an event that the lab's users see.
  */
 final class WriteProbe {
     private static final String LABEL = "lab.writes";
@@ -45,7 +45,7 @@ final class WriteProbe {
     private final LocalCluster cluster;
     private final Supplier<List<NodeCondition>> nodes;
     private final WriteLedger tally = new WriteLedger();
-    /** Held for a whole write, whereas this object's own lock is never held for long. */
+    /** Held for an entire write, unlike this object's monitor, which is held only briefly. */
     private final Object writing = new Object();
     private int turn;
     private boolean ballastMayBeThere;
@@ -61,7 +61,7 @@ final class WriteProbe {
 
     static WriteProbe start(LocalCluster cluster, Supplier<List<NodeCondition>> nodes) {
         WriteProbe witness = new WriteProbe(cluster, nodes);
-        // A cluster takes its first config only while all managers answer.
+        // A cluster accepts its first config only while all managers are reachable.
         Polling.until("the first write", LocalCluster.SETTLE_LIMIT, () -> witness.write(1));
         Thread.ofPlatform().daemon().name("mure-witness").start(witness::run);
         return witness;
@@ -70,7 +70,7 @@ final class WriteProbe {
     private void run() {
         while (true) {
             List<NodeCondition> now = nodes.get();
-            // A log has room set aside, so on a quiet cluster a full disk would go unnoticed for hours.
+            // The Raft log preallocates space, so an idle cluster would not notice a full disk for hours.
             if (now.stream().anyMatch(node -> Expectation.writesToFullDisk(node, now))) {
                 write(BALLAST_BYTES);
             } else if (attends()) {
@@ -80,7 +80,7 @@ final class WriteProbe {
         }
     }
 
-    /** Something was done to the cluster just now. */
+    /** Starts a period of writes and resets the longest wait; called right after each fault. */
     synchronized void attend() {
         attention = Deadline.in(ATTENTION);
         longestWait = 0;
@@ -98,7 +98,7 @@ final class WriteProbe {
         return waitingSince.isPresent() ? System.nanoTime() - waitingSince.getAsLong() : 0;
     }
 
-    /** One try; whether it was acknowledged. */
+    /** Attempts one write; returns true if it was acknowledged. */
     boolean write() {
         return write(0);
     }
@@ -126,7 +126,10 @@ final class WriteProbe {
         }
     }
 
-    /** Of a manager that ought to answer. Where none ought to, each in turn has to show that it does not. */
+    /**
+     * Returns the API of a manager that should respond. If none should, rotates through all managers to verify that
+     * none does.
+     */
     private ManagerDoor door() {
         List<ManagerNode> able =
                 Expectation.candidates(nodes.get()).stream().map(node -> cluster.manager(node.name())).toList();
@@ -143,7 +146,7 @@ final class WriteProbe {
                 .filter(label -> label.getKey().equals(LABEL) && label.getValue().matches("[0-9]{1,18}"))
                 .mapToLong(label -> Long.parseLong(label.getValue())).sum();
         read(value);
-        // With the version, so that a write which was given up can't set the counter back when it arrives after all.
+        // Send the version, so that an abandoned write that arrives late cannot set the counter back.
         door.call("UpdateNode",
                 UpdateNodeRequest.newBuilder().setNode(node.getId()).setSpecVersion(node.getSpecVersion())
                         .addAddLabels(Label.newBuilder().setKey(LABEL).setValue(Long.toString(value + 1))).build(),

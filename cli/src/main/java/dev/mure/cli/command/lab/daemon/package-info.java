@@ -1,4 +1,4 @@
-/** The process that keeps a lab: it owns the cluster, does what commands order, and watches what comes of it. */
+/** The lab daemon: owns the cluster, executes the requests of the lab commands, and observes their effects. */
 @NullMarked
 package dev.mure.cli.command.lab.daemon;
 

@@ -7,10 +7,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 
-/** Something that people should see, and how to tell whether they do. */
+/** An outcome that the user should observe, with the condition that verifies it. */
 public record Expectation(String text, Predicate<LabSnapshot> seenIn) {
 
-    /** What follows from all that is in force. Of a node whose fate depends on who wins an election nothing is expected. */
+    /**
+     * Derives the expectations from all active faults. Nothing is expected of a node whose status depends on the
+     * outcome of an election.
+     */
     public static List<Expectation> of(List<NodeCondition> nodes) {
         List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
         List<NodeCondition> candidates = candidates(nodes);
@@ -47,14 +50,14 @@ public record Expectation(String text, Predicate<LabSnapshot> seenIn) {
         return all;
     }
 
-    /** The managers that reach a majority, and so can lead. */
+    /** Returns the managers that can reach a quorum, and so can become leader. */
     public static List<NodeCondition> candidates(List<NodeCondition> nodes) {
         List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
         return managers.stream().filter(one -> managers.stream().filter(one::reaches).count() >= majority(managers))
                 .toList();
     }
 
-    /** Whether the disk of a manager is full, and entries can still reach its log. */
+    /** True if the manager's disk is full and entries can still be replicated to its log. */
     public static boolean writesToFullDisk(NodeCondition node, List<NodeCondition> nodes) {
         List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
         long heard = managers.stream()
@@ -66,7 +69,10 @@ public record Expectation(String text, Predicate<LabSnapshot> seenIn) {
         return managers.size() / 2 + 1;
     }
 
-    /** An agent is served by any manager that reaches the leader. */
+    /**
+     * True if the node has this status whichever candidate leads. An agent can be served by any manager that reaches
+     * the leader.
+     */
     private static boolean isSure(Shown shown, NodeCondition node, List<NodeCondition> managers,
             List<NodeCondition> candidates) {
         Predicate<NodeCondition> heardBy = node.manager()

@@ -11,11 +11,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Something that is done to a lab, or undone, as it was typed.
+ * A parsed command that injects or clears a fault in a lab.
  *
- * @param nodes names, {@code leader} or {@code follower}
- * @param others the other side of a cut; empty for all the rest
- * @param time how long a pause lasts, zero for no end; how far a clock is ahead
+ * @param nodes node names, {@code leader} or {@code follower}
+ * @param others the other side of a cut; empty for all remaining nodes
+ * @param time the duration of a pause (zero for indefinite), or the offset of a clock
  */
 public record FaultAction(Kind kind, List<String> nodes, List<String> others, Duration time) {
     public static final String LEADER = "leader";
@@ -24,7 +24,7 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
     private static final Pattern NODE = Pattern.compile(LEADER + "|" + FOLLOWER + "|[ma][1-9][0-9]?");
     private static final Duration FURTHEST = Duration.ofDays(3650);
 
-    /** The verbs. */
+    /** The kinds of action, one per command. */
     public enum Kind {
         KILL("NODES", "Kill nodes with SIGKILL."),
         PAUSE("NODES [DURATION]", "Make nodes stand still, for a time or until 'heal'."),
@@ -59,7 +59,7 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
         }
     }
 
-    /** Reads a verb with its arguments. */
+    /** Parses a verb and its arguments. */
     public static FaultAction parse(List<String> words) {
         Kind kind = Kind.named(words.getFirst())
                 .orElseThrow(() -> new UsageErrors("unknown command '" + words.getFirst() + "'"));

@@ -6,26 +6,26 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a look at a lab shows.
+ * The observed state of a lab at one point in time.
  *
- * @param leader one that a majority confirms
- * @param shown by node, what the leader says of it
- * @param writable whether a write was acknowledged just now
+ * @param leader the leader, if a quorum confirms one
+ * @param statuses the status that the leader reports for each node, by node name
+ * @param writable true if a write was just acknowledged
  */
 public record LabSnapshot(Optional<Leader> leader, Map<String, Shown> shown, boolean writable, Writes writes) {
-    /** Who leads. */
+    /** The current leader, with its term and the time of its election. */
     public record Leader(String name, long term, Instant since) {}
 
-    /** As in {@code mure node ls}. */
+    /** The status of a node, as in {@code mure node ls}. */
     public enum Shown {
         REACHABLE, UNREACHABLE, READY, DOWN
     }
 
     /**
-     * Those of the lab itself.
+     * Statistics of the lab's own probe writes.
      *
-     * @param lost acknowledged, and not there later
-     * @param longestWait for the next acknowledgement, since the last fault
+     * @param lost the number of acknowledged writes that were later missing
+     * @param longestWait the longest wait for an acknowledgement since the last fault
      */
     public record Writes(long acknowledged, long lost, Duration longestWait) {}
 }

@@ -4,22 +4,22 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * What was done to a node and is still so.
+ * The faults currently in effect on a node.
  *
- * @param clock how far it is ahead
+ * @param clockOffset the offset of the node's clock; positive if it is ahead
  */
 public record NodeCondition(String name, boolean manager, Life life, Set<String> cutFrom, Duration clock,
         boolean diskFull) {
-    /** Of its process. */
+    /** The state of the node's process. */
     public enum Life {
         RUNNING, PAUSED, KILLED,
-        /** By itself, for a reason that it was given. */
+        /** Exited by itself, as an expected result of an injected fault. */
         ENDED,
-        /** By itself, and nobody asked for that. */
+        /** Exited by itself unexpectedly. */
         CRASHED
     }
 
-    /** Whether it ought to do its work. */
+    /** True if the node is expected to function. */
     boolean works() {
         return life == Life.RUNNING && !diskFull;
     }

@@ -2,13 +2,16 @@ package dev.mure.cli.command.lab.fault;
 
 import java.time.Duration;
 
-/** Keeps count of writes to a counter, each of which raises it by one. */
+/** Counts the acknowledged and the lost writes to a counter that each write increments by one. */
 public final class WriteLedger {
     private long highest;
     private long acknowledged;
     private long lost;
 
-    /** What a linearizable read found. More than was acknowledged is in order: an answer may have got lost. */
+    /**
+     * Records the result of a linearizable read. A value above the last acknowledged one is valid, because a response
+     * may have been lost.
+     */
     public void read(long value) {
         lost += Math.max(0, highest - value);
         highest = value;

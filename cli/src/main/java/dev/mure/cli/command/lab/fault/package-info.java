@@ -1,4 +1,4 @@
-/** What can be done to a lab, and what people should see then. Pure. */
+/** The faults that can be injected into a lab, and their expected outcomes. Pure. */
 @NullMarked
 package dev.mure.cli.command.lab.fault;
 

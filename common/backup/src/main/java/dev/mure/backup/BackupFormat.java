@@ -12,20 +12,20 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
 /**
- * How a backup file is laid out; numbers are big-endian:
+ * The layout of a backup file. Numbers are big-endian.
  *
  * <pre>
- * 8 bytes  89 4d 55 52 45 42 4b 0a, so that a transfer as text is noticed
- * 4 bytes  version of the layout
- * 4 bytes  length of the header, then a BackupHeader
- * chunks   4 bytes length, of which the highest bit is set for the last one, then that many bytes
- * 32 bytes SHA-256 of all bytes before
+ * 8 bytes  89 4d 55 52 45 42 4b 0a, which also detects a transfer in text mode
+ * 4 bytes  format version
+ * 4 bytes  header length, followed by a BackupHeader
+ * chunks   4 bytes of length, with the highest bit set in the last chunk, followed by that many bytes
+ * 32 bytes SHA-256 of all preceding bytes
  * </pre>
  */
 final class BackupFormat {
 
     static final int VERSION = 1;
-    /** Content per chunk at most. */
+    /** Maximum content size of a chunk. */
     static final int CHUNK_BYTES = 1 << 16;
     static final int LAST = 1 << 31;
     static final int CHECKSUM_BYTES = 32;
@@ -36,9 +36,9 @@ final class BackupFormat {
     private BackupFormat() {}
 
     /**
-     * What stands before the chunks.
+     * The part of the file that precedes the chunks.
      *
-     * @param bytes as they are in the file
+     * @param bytes the preamble exactly as stored in the file
      */
     record Preamble(BackupHeader header, ByteString bytes) {}
 
@@ -47,9 +47,9 @@ final class BackupFormat {
     }
 
     /**
-     * Reads what stands before the chunks.
+     * Reads the part of the file that precedes the chunks.
      *
-     * @throws UnreadableBackupException if it is no backup, one of a newer version, or cut off
+     * @throws UnreadableBackupException if the file is not a backup, has a newer format version, or is truncated
      */
     static Preamble readPreamble(DataInputStream in) throws IOException {
         if (!Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
@@ -73,7 +73,10 @@ final class BackupFormat {
         }
     }
 
-    /** The bytes are those of the file, whatever another build would make of the same header. */
+    /**
+     * Parses the header and retains the file's original bytes, because another release may serialize the same header
+     * differently.
+     */
     private static Preamble parse(byte[] encoded) throws UnreadableBackupException {
         try {
             return new Preamble(BackupHeader.parseFrom(encoded), framed(encoded));

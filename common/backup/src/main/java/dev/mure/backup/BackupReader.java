@@ -12,7 +12,7 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.Optional;
 
-/** A backup that is whole: its checksum was right when this was made. */
+/** Reads a backup file whose checksum was verified when the reader was opened. */
 public final class BackupReader {
 
     private final Path file;
@@ -24,10 +24,11 @@ public final class BackupReader {
     }
 
     /**
-     * Looks at a file from its beginning to its end.
+     * Opens a backup and verifies the checksum of the whole file.
      *
-     * @throws UnreadableBackupException if it is no backup, one of a newer version, damaged or cut off
-     * @throws IOException if it can't be read
+     * @throws UnreadableBackupException if the file is not a backup, has a newer format version, or is corrupt or
+     *     truncated
+     * @throws IOException if the file cannot be read
      */
     public static BackupReader open(Path file) throws IOException {
         long size = Files.size(file);
@@ -54,20 +55,20 @@ public final class BackupReader {
         }
     }
 
-    /** What it is a backup of. */
+    /** Returns the header, which describes the backup's origin. */
     public BackupHeader header() {
         return preamble.header();
     }
 
-    /** Whether the content can be read with a passphrase only. */
+    /** True if reading the content requires a passphrase. */
     public boolean sealed() {
         return header().hasSeal();
     }
 
     /**
-     * The content, from its beginning; the caller closes it.
+     * Opens a stream over the content; the caller must close it.
      *
-     * @param passphrase is not looked at if the backup is in clear
+     * @param passphrase ignored if the backup is not encrypted
      * @throws UnreadableBackupException if the passphrase is missing or wrong
      */
     public InputStream content(Optional<Passphrase> passphrase) throws IOException {
@@ -83,7 +84,7 @@ public final class BackupReader {
         }
     }
 
-    /** Read as far as it takes to know that the passphrase is right. */
+    /** Opens the decrypted content and reads its first chunk to verify the passphrase. */
     private InputStream unsealed(Passphrase passphrase) throws IOException {
         PushbackInputStream in = new PushbackInputStream(
                 content(new ChunkCodec.Sealed(passphrase.key(header().getSeal()), preamble)));

@@ -22,8 +22,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Writes a backup beside its place and puts it there when it is whole and on disk, for its owner only. Closing removes what was not
- * published; that may be done by another thread.
+ * Writes a backup to a temporary file in the target directory, readable only by its owner, and renames it atomically
+ * once it is complete and synced to disk. Closing the writer deletes an uncommitted file, and may be done from another
+ * thread.
  */
 public final class BackupWriter implements Closeable {
 
@@ -49,19 +50,19 @@ public final class BackupWriter implements Closeable {
     }
 
     /**
-     * Begins a backup.
+     * Starts writing a backup.
      *
-     * @param file where it will be; what is there is replaced when the backup is published
-     * @param header without a seal
-     * @param passphrase seals the content; empty: it is written in clear
-     * @throws IOException if nothing can be written beside the file
+     * @param file the destination; an existing file is replaced when the backup is committed
+     * @param header the header, without encryption parameters
+     * @param passphrase encrypts the content; if empty, the content is written as plaintext
+     * @throws IOException if no file can be created in the destination's directory
      */
     public static BackupWriter begin(Path file, BackupHeader header, Optional<Passphrase> passphrase,
             SecureRandom random) throws IOException {
         return begin(file, header, passphrase, ChunkCodec.Sealed.freshSeal(random));
     }
 
-    /** The same with a seal that says how much work it is to get a key from the passphrase. */
+    /** Starts writing a backup with explicit key derivation parameters. */
     static BackupWriter begin(Path file, BackupHeader header, Optional<Passphrase> passphrase, BackupSeal seal)
             throws IOException {
         Path absolute = file.toAbsolutePath();
@@ -82,7 +83,7 @@ public final class BackupWriter implements Closeable {
         }
     }
 
-    /** Adds content. */
+    /** Appends content. */
     public void write(ByteString content) throws IOException {
         int from = 0;
         while (from < content.size()) {
@@ -96,7 +97,7 @@ public final class BackupWriter implements Closeable {
         }
     }
 
-    /** Ends the backup; it is in its place, for good, when this returns. */
+    /** Finishes the backup. When this method returns, the file is durably stored at its destination. */
     public void publish() throws IOException {
         flushChunk(true);
         out.flush();

@@ -12,19 +12,19 @@ import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** The chunks of one file, in their order: as they are, or each sealed. Used by one thread. */
+/** Encodes or decodes the chunks of one file in order, either as plaintext or encrypted. Not thread-safe. */
 sealed interface ChunkCodec {
 
-    /** Bytes that a chunk has more than its content. */
+    /** Returns the number of bytes that encoding adds to a chunk. */
     int overhead();
 
-    /** The next chunk. */
+    /** Encodes the next chunk. */
     byte[] seal(byte[] content, int length, boolean last);
 
-    /** The content of the next chunk; empty if it is not what was sealed at this place of this file. */
+    /** Decodes the next chunk; returns empty if it fails authentication for this position in this file. */
     Optional<byte[]> open(byte[] chunk, boolean last);
 
-    /** In clear. */
+    /** Stores chunks unencrypted. */
     record Clear() implements ChunkCodec {
 
         @Override
@@ -44,18 +44,19 @@ sealed interface ChunkCodec {
     }
 
     /**
-     * AES-256-GCM per chunk. The nonce is the chunk's number and whether it is the last (the STREAM construction, as the age file
-     * format uses it), so none can be left out, moved or cut off; that it may count from 0 is because every file has a key of its
-     * own. What stands before the chunks is authenticated with each.
+     * Encrypts each chunk with AES-256-GCM. The nonce consists of the chunk's number and a last-chunk flag (the STREAM
+     * construction, as used by the age file format), so chunks cannot be dropped, reordered or truncated unnoticed. The
+     * counter can start at 0 because every file has its own key. The preamble is authenticated as associated data of
+     * every chunk.
      */
     final class Sealed implements ChunkCodec {
 
-        /** RFC 9106 §4, second recommended option. */
+        /** Argon2id parameters from RFC 9106 §4, second recommended option. */
         private static final int MEMORY_KIB = 64 * 1024;
         private static final int PASSES = 3;
         private static final int LANES = 4;
         private static final int SALT_BYTES = 16;
-        /** A file may ask for so much and no more. */
+        /** Upper bounds on the key derivation cost that a file may specify. */
         private static final int MOST_MEMORY_KIB = 256 * 1024;
         private static final int MOST_PASSES = 16;
         private static final int MOST_LANES = 16;
@@ -72,7 +73,7 @@ sealed interface ChunkCodec {
             this.preamble = BackupFormat.sha256().digest(preamble.bytes().toByteArray());
         }
 
-        /** The parameters for a new file. */
+        /** Returns key derivation parameters with a random salt, for a new file. */
         static BackupSeal freshSeal(SecureRandom random) {
             byte[] salt = new byte[SALT_BYTES];
             random.nextBytes(salt);
@@ -84,7 +85,7 @@ sealed interface ChunkCodec {
                     .build();
         }
 
-        /** Whether parameters that a file names are ones to go by. */
+        /** True if a file's key derivation parameters are within the supported bounds. */
         static boolean acceptable(BackupSeal seal) {
             return seal.getSalt().size() >= SALT_BYTES
                     && between(1, seal.getLanes(), MOST_LANES)

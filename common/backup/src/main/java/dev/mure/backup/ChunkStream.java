@@ -5,7 +5,9 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** The content of the chunks, one after the other up to the last, which must be followed by the checksum and nothing else. */
+/**
+ * Streams the decoded content of consecutive chunks. The last chunk must be followed by the checksum and nothing else.
+ */
 final class ChunkStream extends InputStream {
 
     private final DataInputStream in;
@@ -67,7 +69,10 @@ final class ChunkStream extends InputStream {
         }
     }
 
-    /** The checksum was right: damage by chance is not the reason. */
+    /**
+     * Returns the error for a chunk that fails authentication. The checksum was valid, so accidental corruption is
+     * ruled out.
+     */
     private UnreadableBackupException notOpened() {
         return new UnreadableBackupException(any
                 ? "was changed by somebody: a chunk is not what was sealed"

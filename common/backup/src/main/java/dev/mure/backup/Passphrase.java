@@ -10,10 +10,10 @@ import java.util.Optional;
 import org.bouncycastle.crypto.generators.Argon2BytesGenerator;
 import org.bouncycastle.crypto.params.Argon2Parameters;
 
-/** What a backup is sealed with, as a person or a file holds it. */
+/** The passphrase that encrypts a backup, as typed by a user or read from a file. */
 public final class Passphrase {
 
-    /** Shorter ones are guessed, however slow that is made. */
+    /** Shorter passphrases can be brute-forced, however slow the key derivation is. */
     public static final int MIN_CHARACTERS = 8;
 
     private static final int MAX_FILE_BYTES = 4096;
@@ -27,16 +27,19 @@ public final class Passphrase {
         this.text = text;
     }
 
-    /** What the first released builds took for the passphrase in a file that begins with a mark. */
+    /**
+     * Returns this passphrase prefixed with a byte order mark. The first releases treated a file's byte order mark as
+     * part of the passphrase.
+     */
     Passphrase withMark() {
         return new Passphrase(MARK + text);
     }
 
     /**
-     * A passphrase.
+     * Validates and wraps a passphrase.
      *
-     * @param where it comes from, for messages
-     * @throws IllegalArgumentException if it is too short, with one line that does not repeat it
+     * @param source the origin of the passphrase, for error messages
+     * @throws IllegalArgumentException if the passphrase is too short; the one-line message does not contain it
      */
     public static Passphrase of(String where, String text) {
         if (text.codePointCount(0, text.length()) < MIN_CHARACTERS) {
@@ -47,9 +50,9 @@ public final class Passphrase {
     }
 
     /**
-     * The passphrase in a file: its only line.
+     * Reads a passphrase from a file that has exactly one line.
      *
-     * @throws IllegalArgumentException with one line that says what is wrong with the file
+     * @throws IllegalArgumentException with a one-line message if the file is unreadable or invalid
      */
     public static Passphrase ofFile(Path file) {
         String where = "--passphrase-file " + file;
@@ -74,9 +77,9 @@ public final class Passphrase {
     }
 
     /**
-     * A passphrase for a new backup, asked for twice.
+     * Prompts twice for the passphrase of a new backup.
      *
-     * @throws IllegalArgumentException if there is no terminal, it is too short, or the two differ
+     * @throws IllegalArgumentException if there is no terminal, the passphrase is too short, or the two entries differ
      */
     public static Passphrase chosen(PassphrasePrompt prompt) {
         String first = answered(prompt.ask("Passphrase: "));
@@ -88,9 +91,9 @@ public final class Passphrase {
     }
 
     /**
-     * The passphrase of an old backup, asked for once.
+     * Prompts once for the passphrase of an existing backup.
      *
-     * @throws IllegalArgumentException if there is no terminal, or it is too short to be one
+     * @throws IllegalArgumentException if there is no terminal, or the passphrase is too short
      */
     public static Passphrase asked(PassphrasePrompt prompt) {
         return of("--passphrase", answered(prompt.ask("Passphrase: ")));
@@ -101,7 +104,10 @@ public final class Passphrase {
                 "--passphrase asks on a terminal, and there is none: use --passphrase-file"));
     }
 
-    /** The key that it gives with a seal's parameters. Takes about half a second and the memory that the seal says. */
+    /**
+     * Derives the encryption key with the seal's Argon2id parameters. Takes about half a second, and as much memory as
+     * the seal specifies.
+     */
     byte[] key(BackupSeal seal) {
         Argon2BytesGenerator generator = new Argon2BytesGenerator();
         generator.init(new Argon2Parameters.Builder(Argon2Parameters.ARGON2_id)
@@ -116,7 +122,7 @@ public final class Passphrase {
         return key;
     }
 
-    /** Without it: this is what gets into logs. */
+    /** Omits the passphrase, because this string may end up in logs. */
     @Override
     public String toString() {
         return "a passphrase";

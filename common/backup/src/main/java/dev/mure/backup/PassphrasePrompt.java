@@ -3,15 +3,15 @@ package dev.mure.backup;
 import java.io.Console;
 import java.util.Optional;
 
-/** Asks a person for a passphrase without showing what is typed. */
+/** Prompts the user for a passphrase without echoing the input. */
 @FunctionalInterface
 public interface PassphrasePrompt {
 
-    /** The line that was typed; empty if there is nobody to ask, or nothing more comes. */
+    /** Returns the typed line; empty if there is no terminal or the input has ended. */
     Optional<String> ask(String prompt);
 
-    /** On the terminal that this process was started from. */
-    @SuppressWarnings("SystemConsoleNull") // JDK 25 answers null again where there is no terminal.
+    /** Prompts on the terminal that this process was started from. */
+    @SuppressWarnings("SystemConsoleNull") // Since JDK 25, System.console() again returns null without a terminal.
     PassphrasePrompt ON_TERMINAL = prompt -> {
         Console console = System.console();
         return console == null || !console.isTerminal()

@@ -2,7 +2,10 @@ package dev.mure.backup;
 
 import java.io.IOException;
 
-/** A file is no backup that this build can read. The message is one line that says what is wrong with it, without its name. */
+/**
+ * Thrown when a file is not a backup that this release can read. The one-line message describes the problem and omits
+ * the file name.
+ */
 public final class UnreadableBackupException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -1,6 +1,6 @@
 /**
- * The file that a backup of a cluster is: {@link dev.mure.backup.BackupWriter} makes it, whole or not at all,
- * {@link dev.mure.backup.BackupReader} reads it after it has seen that it is whole. What is in it is bytes here.
+ * The file format of cluster backups. {@link dev.mure.backup.BackupWriter} writes a file atomically, and
+ * {@link dev.mure.backup.BackupReader} reads it after verifying its checksum. The content is opaque to this package.
  */
 @NullMarked
 package dev.mure.backup;

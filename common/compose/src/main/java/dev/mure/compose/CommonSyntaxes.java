@@ -12,26 +12,26 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The forms that many keys have. */
+/** Value syntaxes that many compose keys share. */
 final class CommonSyntaxes {
     static final ValueSyntax TEXT = (value, _) -> value.as(value.text());
     static final ValueSyntax TRUTH = scalar(value -> value.asBare(Scalars.truth(value)));
     static final ValueSyntax SIZE = scalar(value -> value.as(Scalars.size(Scalars.size(value))));
     static final ValueSyntax TEXTS = list(TEXT);
-    /** Made absolute, since the files of a stack may be in several directories. */
+    /** A path, made absolute because a stack's files may be in different directories. */
     static final ValueSyntax PATH = (value,
             source) -> value.as(source.isOpen(value) || value.text().isEmpty() || value.text().startsWith("/")
                     ? value.text()
                     : source.path(value).toString());
-    /** Not looked into. */
+    /** Any value; not validated. */
     static final ValueSyntax ANY = ((ValueSyntax) (value, _) -> value).merged(CommonSyntaxes::mergeAny);
-    /** A mapping, or a list of {@code KEY=VALUE}. A key may be without a value. */
+    /** A mapping, or a list of {@code KEY=VALUE}. A key may have no value. */
     static final ValueSyntax PAIRS = named((value, _) -> value.isGiven() ? value.as(value.text()) : value)
             .after((value, _) -> value.isList() ? pairs(value) : value);
 
     private CommonSyntaxes() {}
 
-    /** An empty text, which a variable without a value leaves, says nothing. */
+    /** Returns the syntax of a scalar. An empty string, such as the result of an unset variable, counts as absent. */
     static ValueSyntax scalar(UnaryOperator<YamlValue> reading) {
         return (value, source) -> source.isOpen(value)
                 ? value
@@ -42,7 +42,7 @@ final class CommonSyntaxes {
         return scalar(value -> value.as(Scalars.word(value, List.of(words))));
     }
 
-    /** As the type of a field suggests. */
+    /** Returns the syntax implied by a field's type. */
     static ValueSyntax of(FieldDescriptor field) {
         if (field.isRepeated()) {
             return SpecDocument.isLabels(field) ? PAIRS : TEXTS;
@@ -52,12 +52,15 @@ final class CommonSyntaxes {
                 : scalar(value -> value.as(FieldValues.write(FieldValues.scalar(value, field), field).content()));
     }
 
-    /** A later file adds to it. */
+    /** Returns the syntax of a list to which later files append. */
     static ValueSyntax list(ValueSyntax item) {
         return list(item, _ -> List.of());
     }
 
-    /** A later file adds to it, and replaces the entries that have an identity in common with one of its own. */
+    /**
+     * Returns the syntax of a list to which later files append. A later entry replaces the earlier entries that share
+     * one of its merge keys.
+     */
     static ValueSyntax list(ValueSyntax item, Function<YamlValue, List<String>> identities) {
         ValueSyntax list = (value, source) -> value.as(value.items().stream()
                 .filter(one -> one.isGiven() && !(one.isText() && one.text().isEmpty())).toList())
@@ -71,13 +74,13 @@ final class CommonSyntaxes {
         });
     }
 
-    /** A mapping whose keys are names that users choose. */
+    /** Returns the syntax of a mapping with user-defined keys. */
     static ValueSyntax named(ValueSyntax entry) {
         ValueSyntax named = (value, source) -> value.mapEntries((_, one) -> isReset(one) ? one : entry.read(one, source));
         return named.merged((earlier, later) -> mergeEntries(earlier, later, _ -> entry));
     }
 
-    /** The same, or a list of the names alone. */
+    /** Returns the syntax of a mapping with user-defined keys that may also be written as a list of just the keys. */
     static ValueSyntax namedOrListed(ValueSyntax entry) {
         return named(entry).after((value, _) -> {
             if (value.isMapping()) {
@@ -89,7 +92,7 @@ final class CommonSyntaxes {
         });
     }
 
-    /** The list of the names, where that says the same as the mapping. */
+    /** Converts a mapping to a list of its keys if none of its entries has content. */
     static YamlValue listedIfBare(YamlValue named) {
         return named.isMapping() && named.parts().stream().allMatch(entry -> entry.parts().isEmpty())
                 ? named.as(named.entries().keySet().stream().map(YamlValue::of).toList())
@@ -109,14 +112,14 @@ final class CommonSyntaxes {
         return value.merging() == YamlValue.Merging.RESET;
     }
 
-    /** When nothing more is merged. */
+    /** Removes the {@code !reset} entries; to be called after the last merge. */
     static YamlValue withoutResets(YamlValue value) {
         return value.isMapping()
                 ? value.filter(one -> !isReset(one)).mapEntries((_, one) -> withoutResets(one))
                 : value;
     }
 
-    /** Makes a mapping of a list of {@code KEY=VALUE}. */
+    /** Converts a list of {@code KEY=VALUE} to a mapping. */
     static YamlValue pairs(YamlValue list) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
         for (YamlValue item : list.items()) {
@@ -132,7 +135,10 @@ final class CommonSyntaxes {
         return list.as(entries);
     }
 
-    /** Variables are not put into keys, so those that are left in one have to stay in a list of {@code KEY=VALUE}. */
+    /**
+     * Converts a mapping to a list of {@code KEY=VALUE} if a key contains an unresolved variable, because mapping keys
+     * are not interpolated.
+     */
     static YamlValue listedIfOpen(YamlValue pairs) {
         return pairs.isMapping() && pairs.entries().keySet().stream().anyMatch(key -> key.contains("$"))
                 ? pairs.as(List.copyOf(

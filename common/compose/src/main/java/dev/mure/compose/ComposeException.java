@@ -4,24 +4,29 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 
-/** Compose files can't be used. The message has one line for each error: the file and line, what is wrong there, and what to do. */
+/**
+ * Thrown when compose files are invalid. The message has one line per error, with the file and line, the problem, and
+ * the suggested fix.
+ */
 public final class ComposeException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** One error. */
+    /** A single error. */
     record Entry(SourceLocation place, String text) {}
 
     private final transient List<Entry> entries;
     private final boolean fatal;
 
-    /** @param fatal reading must not go on, because a limit is reached */
+    /**
+     * @param fatal true if reading must stop, because a limit was reached
+     */
     ComposeException(Collection<Entry> entries, boolean fatal) {
         super(null, null, false, false);
         this.entries = List.copyOf(entries);
         this.fatal = fatal;
     }
 
-    /** Returns the errors in the order of files and lines. */
+    /** Returns the errors, sorted by file and line. */
     public List<String> lines() {
         return entries.stream()
                 .sorted(Comparator.comparing((Entry entry) -> entry.place().file())

@@ -9,17 +9,17 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** The files that compose files are and name. */
+/** Reads compose files and the files that they reference. */
 record ComposeFileSystem(Path workingDirectory, ExpansionBudget budget) {
     private static final int MAX_CONTENT_BYTES = 1 << 20;
 
-    /** For messages: short if it is below the working directory. */
+    /** Returns the path for use in messages: relative if the file is below the working directory. */
     String name(Path file) {
         return (file.startsWith(workingDirectory) && !file.equals(workingDirectory) ? workingDirectory.relativize(file) : file)
                 .toString();
     }
 
-    /** A fault is that of the place that names the file. */
+    /** Reads a text file. Errors are reported at the location that references the file. */
     String text(Path file, SourceLocation place) {
         try (InputStream in = Files.newInputStream(file)) {
             return text(in, name(file), place);
@@ -38,7 +38,7 @@ record ComposeFileSystem(Path workingDirectory, ExpansionBudget budget) {
         }
     }
 
-    /** Of a secret or config, byte for byte. */
+    /** Reads the raw content of a secret or config. */
     ByteString content(Path file, SourceLocation place) {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_CONTENT_BYTES + 1);

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Makes one document in long form of several files, with what they include and extend. */
+/** Merges compose files into one long-form document, resolving {@code include} and {@code extends}. */
 final class ComposeLoader {
     private static final String SERVICES = "services";
     private static final List<String> SECTIONS = List.of(SERVICES, "networks", "volumes", "secrets", "configs");
@@ -21,7 +21,7 @@ final class ComposeLoader {
             .key("version", (version, _) -> version.emptied())
             .key("name", CommonSyntaxes.TEXT)
             .key("include", CommonSyntaxes.list((include, source) -> INCLUDE.read(include.orUnder("path"), source)))
-            // Read one by one, as they extend each other.
+            // Services are read individually later, because they can extend each other.
             .key(SERVICES, CommonSyntaxes.ANY.merged(CommonSyntaxes.named(ServiceKeys.FORM)::merge))
             .key("networks", StackNamespace.declarations(NetworkKeys.DECLARATION))
             .key("volumes", StackNamespace.declarations(MountKeys.DECLARATION))
@@ -30,19 +30,24 @@ final class ComposeLoader {
             .idle("it is for docker compose", "models");
 
     private final Map<Path, List<YamlValue>> parsed = new HashMap<>();
-    /** The files that are being included and the services that are being extended. */
+    /** The files currently being included and the services currently being extended, for cycle detection. */
     private final Set<Object> open = new HashSet<>();
-    /** By the names of included files, which have variables of their own. */
+    /** The context of each included file, by file name. Included files have their own variables. */
     private final Map<String, ReadContext> included = new HashMap<>();
 
     private final ErrorCollector errors;
 
-    /** @param errors gets the errors of services, which then lack the keys that have them */
+    /**
+     * @param errors collects the errors in services; the invalid keys are omitted from those services
+     */
     ComposeLoader(ErrorCollector errors) {
         this.errors = errors;
     }
 
-    /** With the variables of these files, or without any those of {@code .env}, behind the ones it has. */
+    /**
+     * Returns the context with the variables of the given env files added, or those of {@code .env} if no files are
+     * given. Existing variables take precedence.
+     */
     static ReadContext withVariables(ReadContext source, List<YamlValue> files) {
         boolean usual = files.isEmpty() && Files.isRegularFile(source.directory().resolve(".env"));
         Map<String, String> values = new HashMap<>();
@@ -53,12 +58,12 @@ final class ComposeLoader {
         return source.withDefaults(values);
     }
 
-    /** What a part of the document was read against. */
+    /** Returns the context in which a part of the document was read. */
     ReadContext sourceOf(YamlValue value, ReadContext main) {
         return included.getOrDefault(value.place().file(), main);
     }
 
-    /** The documents of a file, as they are written. */
+    /** Returns the YAML documents of a file, before interpolation and normalization. */
     List<YamlValue> documents(YamlValue file, ReadContext source) {
         if (file.text().matches("(?s)([a-z]+://|git@).*")) {
             throw file.fault("only files of this machine are read: fetch it first");
@@ -71,7 +76,7 @@ final class ComposeLoader {
     YamlValue merge(List<YamlValue> documents, ReadContext source) {
         YamlValue merged = YamlValue.of(Map.of());
         for (YamlValue written : documents) {
-            // Without its declarations, every service would seem to be wrong: such errors end the reading.
+            // Top-level errors abort reading: without the declarations, every service would appear to be invalid.
             ErrorCollector topLevel = new ErrorCollector();
             YamlValue document = topLevel.attempt(() -> KEYS.read(interpolated(written.without(SERVICES), source), source))
                     .orElse(YamlValue.NOTHING);

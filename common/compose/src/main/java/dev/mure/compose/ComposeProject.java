@@ -20,37 +20,41 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compose files, read, merged and checked. All that is wrong with them is a {@link ComposeException}. */
+/**
+ * A set of compose files that have been read, merged and validated. All errors in them are reported as a
+ * {@link ComposeException}.
+ */
 public final class ComposeProject {
     private static final String STANDARD_INPUT = "-";
     private static final String SERVICES = "services";
-    /** Stands in for the name of the stack where the files have none. */
+    /** Placeholder for the stack name when the files specify none. */
     private static final String ANY_NAME = "STACK";
-    /** The beginning of a manager's message about one service, and about one of its ports. */
+    /** Matches the prefix of a manager's message about a service and, optionally, one of its ports. */
     private static final Pattern ABOUT_A_SERVICE =
             Pattern.compile("service (?<name>\\S+): (?<port>publish: (?=(?:port (?<number>\\d+))?))?");
 
     /**
-     * What to read.
+     * The files to read and their environment.
      *
-     * @param files one or more, as they were typed; {@code -} is the standard input. Later ones are laid over earlier ones
-     * @param environment the shell's variables
-     * @param envFiles read in place of the {@code .env} beside the first file
-     * @param profiles those that are turned on; with none, the variable {@code COMPOSE_PROFILES} says
-     * @param interpolate if not, variables stay as they are, which is good for {@link #config} only
+     * @param files one or more paths as the user typed them; {@code -} is standard input. Later files override earlier
+     *     ones
+     * @param environment the shell's environment variables
+     * @param envFiles files to read instead of the {@code .env} next to the first file
+     * @param profiles the enabled profiles; if empty, the variable {@code COMPOSE_PROFILES} is used
+     * @param interpolate if false, variables are left unresolved, which is useful only for {@link #config}
      */
     public record Input(List<String> files, InputStream standardInput, Map<String, String> environment,
             Path workingDirectory,
             List<String> envFiles, List<String> profiles, boolean interpolate) {}
 
-    /** Of reading the files; the document lacks the keys that have them. */
+    /** Errors from reading the files; the invalid keys are omitted from the document. */
     private final ErrorCollector errors;
     private final ComposeLoader loader;
-    /** By the name of the stack. */
+    /** Cached by stack name. */
     private final Map<String, ProblemLocator> places = new HashMap<>();
     private final ReadContext source;
     private final YamlValue document;
-    /** With the services of all profiles. */
+    /** The document including the services of inactive profiles. */
     private final YamlValue whole;
 
     private ComposeProject(Input input, ErrorCollector errors) {
@@ -62,7 +66,7 @@ public final class ComposeProject {
                         new ComposeFileSystem(directory, new ExpansionBudget()), new WarningCollector());
         List<YamlValue> documents = input.files().stream().flatMap(file -> documents(file, input, shell).stream()).toList();
         String first = input.files().getFirst();
-        // What a shell makes of <(command) has no directory to speak of.
+        // A shell's process substitution, <(command), has no meaningful directory.
         boolean piped = first.equals(STANDARD_INPUT) || !Files.isRegularFile(shell.path(YamlValue.of(first)));
         source = ComposeLoader.withVariables(piped ? shell : shell.beside(shell.path(YamlValue.of(first))),
                 input.envFiles().stream().map(file -> YamlValue.of(shell.path(YamlValue.of(file)).toString())).toList());
@@ -75,7 +79,10 @@ public final class ComposeProject {
         document = merged.with(SERVICES, services(merged.get(SERVICES), input.profiles()));
     }
 
-    /** Reads the files. Errors after which reading can go on are thrown by the methods that use the result, together with their own. */
+    /**
+     * Reads the files. Recoverable errors are deferred: the methods that use the result throw them together with their
+     * own.
+     */
     public static ComposeProject load(Input input) {
         ErrorCollector errors = new ErrorCollector();
         ComposeProject project;
@@ -85,18 +92,21 @@ public final class ComposeProject {
             throw errors.endingWith(e);
         }
         if (input.interpolate()) {
-            // For its warnings, which are the same under any name.
+            // Run only to collect warnings, which do not depend on the stack name.
             StackSpec _ = project.reader(ANY_NAME, errors.copy()).read(_ -> ByteString.EMPTY);
         }
         return project;
     }
 
-    /** The top-level {@code name}. */
+    /** Returns the top-level {@code name}. */
     public Optional<String> name() {
         return Optional.of(document.get("name").text()).filter(name -> !name.isEmpty());
     }
 
-    /** All files as one, in long form, which means the same in any directory. The content of secrets is not in it. */
+    /**
+     * Returns all files merged into one long-form document that is independent of the working directory. The content of
+     * secrets is not included.
+     */
     public String config() {
         ErrorCollector found = errors.copy();
         if (source.interpolates()) {
@@ -116,12 +126,15 @@ public final class ComposeProject {
                 : value;
     }
 
-    /** What the files say, as a stack of that name, with the content of its secrets and configs. Checked as by {@link #check}. */
+    /**
+     * Returns the spec of a stack with the given name, including the content of its secrets and configs. Validates like
+     * {@link #check}.
+     */
     public StackSpec stack(String name) {
         return stack(name, StackReader::check);
     }
 
-    /** The same with other checks than the managers'. */
+    /** Returns the spec of the stack, validated by the given checks instead of the managers' rules. */
     StackSpec stack(String name, BiConsumer<StackReader, StackSpec> checks) {
         StackReader reader = reader(name, errors.copy());
         StackSpec stack = reader.read(file -> SecretAndConfigKeys.content(file, loader.sourceOf(file, source)));
@@ -130,7 +143,7 @@ public final class ComposeProject {
         return stack;
     }
 
-    /** Runs every check that needs no cluster. Files whose variables are not filled in can only be checked for their form. */
+    /** Runs every check that needs no cluster. Without interpolation, only the syntax can be checked. */
     public void check() {
         if (source.interpolates()) {
             StackSpec _ = stack(name().filter(StackValidation::isName).orElse(ANY_NAME));
@@ -138,19 +151,22 @@ public final class ComposeProject {
         errors.throwIfAny();
     }
 
-    /** The whole names of the services that are in no active profile. */
+    /** Returns the full names of the services that are in no active profile. */
     public List<String> inactiveServices(String stack) {
         StackNamespace namespace = new StackNamespace(stack, whole, source.warnings());
         return whole.get(SERVICES).entries().keySet().stream().filter(key -> !document.get(SERVICES).has(key))
                 .map(namespace::serviceName).toList();
     }
 
-    /** One line each, which begins with file and line. */
+    /** Returns the warnings, one line each, prefixed with file and line. */
     public List<String> warnings() {
         return source.warnings().lines();
     }
 
-    /** Adds file and line to a manager's message about a service of that stack, and names ports by their key. */
+    /**
+     * Adds the file and line to a manager's message about a service of the stack, and refers to ports by their compose
+     * key.
+     */
     public String placed(String stack, String message) {
         Matcher about = ABOUT_A_SERVICE.matcher(message);
         if (!about.lookingAt()) {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Writes a stack as a compose file that, deployed under the same name, changes nothing. */
+/** Writes a stack as a compose file. Deploying that file under the same name changes nothing. */
 public final class ComposeWriter {
     private static final String SERVICES = "services";
     private static final String NETWORKS = "networks";
@@ -17,9 +17,10 @@ public final class ComposeWriter {
     private ComposeWriter() {}
 
     /**
-     * The YAML. Networks and configs that services name and the stack does not list are external in it, and so are all secrets.
+     * Returns the YAML. All secrets are declared as external, as are the networks and configs that services reference
+     * but the stack does not list.
      *
-     * @param stack with specs as managers store them, but for networks, secrets and configs, which go by name
+     * @param stack the specs as managers store them, except that networks, secrets and configs are referenced by name
      */
     public static String write(StackSpec stack) {
         Declarations declarations = new Declarations(stack.getName());
@@ -30,7 +31,7 @@ public final class ComposeWriter {
                 .forEach(name -> keys.put(name, declarations.key(SERVICES, name)));
         for (StackService service : stack.getServicesList()) {
             String key = declarations.key(SERVICES, service.getSpec().getName());
-            // One that it depended on may have been removed by hand.
+            // A dependency may have been removed manually.
             YamlValue awaited = YamlValue.of(service.getDependsOnList().stream()
                     .flatMap(name -> Stream.ofNullable(keys.get(name))).map(YamlValue::of).toList());
             declarations.put(SERVICES, key, ServiceKeys.KEYS.ordered(

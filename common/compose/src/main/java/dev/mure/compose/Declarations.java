@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The sections of a file that is being written, and the short keys that whole names get there. */
+/** Collects the top-level sections of a compose file being written, and assigns short keys to full names. */
 final class Declarations {
     private record Name(String section, String whole) {}
 
@@ -17,7 +17,10 @@ final class Declarations {
         this.stack = stack;
     }
 
-    /** Its key: without the stack's name, and of the characters that Compose allows. */
+    /**
+     * Returns the unique key for a name: without the stack prefix, and restricted to the characters that Compose
+     * allows.
+     */
     String key(String section, String name) {
         return keys.computeIfAbsent(new Name(section, name), _ -> {
             boolean prefixed = name.startsWith(stack + '_') && name.length() > stack.length() + 1;
@@ -31,13 +34,16 @@ final class Declarations {
         });
     }
 
-    /** The key of what belongs to the stack. The first declaration of a name holds. */
+    /** Declares an object that the stack owns, and returns its key. The first declaration of a name wins. */
     String own(String section, String name, YamlValue declaration) {
         return declare(section, name,
                 declaration.withAny("labels", declaration.get("labels").without(StackLabel.KEY)));
     }
 
-    /** The key of what a service uses, which is external unless it was declared before. */
+    /**
+     * Returns the key of an object that a service references, and declares the object as external unless it is already
+     * declared.
+     */
     String used(String section, String name) {
         return declare(section, name, YamlValue.NOTHING.asBare(true).orUnder("external"));
     }
@@ -46,7 +52,7 @@ final class Declarations {
         section(section).put(key, value);
     }
 
-    /** What a reader would see now. */
+    /** Returns the namespace that a reader would derive from the declarations so far. */
     StackNamespace namespace() {
         Map<String, YamlValue> document = new HashMap<>();
         sections.forEach((name, entries) -> document.put(name, YamlValue.of(entries)));

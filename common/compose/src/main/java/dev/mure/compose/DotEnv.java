@@ -4,7 +4,10 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A file of variables as Compose reads {@code .env}: with quotes, comments, {@code export}, and variables in values. */
+/**
+ * Parses an env file the way Compose parses {@code .env}: with quotes, comments, {@code export}, and variables in
+ * values.
+ */
 final class DotEnv {
     private static final Pattern NOTHING = Pattern.compile("\\h*+(?:#[^\\n]*+)?(?:\\n|\\z)");
     private static final Pattern KEY = Pattern.compile("\\h*+(?:export\\h++)?([\\p{L}\\p{N}_.\\[\\]-]++)\\h*+([=:]?)");
@@ -26,7 +29,7 @@ final class DotEnv {
         this.source = source.withDefaults(values);
     }
 
-    /** Adds to the values of earlier files, which this one may use. */
+    /** Adds the file's variables to {@code values}. The file may reference the values of earlier files. */
     static void read(String file, String text, ReadContext source, Map<String, String> values) {
         DotEnv reader = new DotEnv(text, source, values);
         while (reader.at < reader.text.length()) {

@@ -9,20 +9,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** A service's {@code environment}, {@code env_file} and {@code label_file}. */
+/** Reads a service's {@code environment}, {@code env_file} and {@code label_file} keys. */
 final class EnvironmentKeys {
     private static final KeyTable FILE =
             new KeyTable().key("path", CommonSyntaxes.PATH).key("required", CommonSyntaxes.TRUTH).key("format", CommonSyntaxes.word("raw"));
-    /** What Compose would not count as part of the value. */
+    /** Matches entries with quotes, a comment or trailing whitespace, which Compose would strip from the value. */
     private static final Pattern DECORATED = Pattern.compile("(?s)[^=]*+=(\".*\"|'.*'|.* #.*|.*\\h)");
 
-    /** The short form stays, for it is read as Docker's stacks read it, and the long one as Compose does. */
+    /**
+     * The short form is not normalized, because its file is parsed as by {@code docker stack deploy}, whereas a
+     * long-form entry is parsed as by Compose.
+     */
     static final ValueSyntax FILES =
             CommonSyntaxes.list((value, source) -> (value.isMapping() ? FILE : CommonSyntaxes.PATH).read(value, source));
 
     private EnvironmentKeys() {}
 
-    /** The service with what its files and the shell have, and without the keys that name files. */
+    /**
+     * Returns the service with the values from its files and from the shell merged in, and with the file keys removed.
+     */
     static YamlValue resolved(YamlValue service, ReadContext source) {
         YamlValue variables = CommonSyntaxes.PAIRS.merge(read(service.get("env_file"), source), service.get("environment"));
         YamlValue labels = CommonSyntaxes.PAIRS.merge(read(service.get("label_file").mapItems(file -> file.orUnder("path")), source),
@@ -31,7 +36,10 @@ final class EnvironmentKeys {
                 variables.mapEntries((key, value) -> variable(key, value, source)).filter(YamlValue::isGiven));
     }
 
-    /** With Docker the {@code env_file} of a later compose file wins over the {@code environment} of an earlier one. */
+    /**
+     * Removes the earlier service's variables that the later service's env files set. As in Docker, the
+     * {@code env_file} of a later compose file overrides the {@code environment} of an earlier one.
+     */
     static YamlValue yielding(YamlValue earlier, YamlValue later, ReadContext source) {
         if (!source.interpolates() || !earlier.has("environment") || !later.has("env_file")) {
             return earlier;
@@ -74,7 +82,8 @@ final class EnvironmentKeys {
             try {
                 return asWritten(file, name, EnvFile.parse(text), source);
             } catch (EnvFile.InvalidLineException e) {
-                // Else it is one that Docker's stacks refuse, which can only be meant for Compose.
+                // For the short form, fall back to Compose's syntax: a file that Docker's stacks reject can only be
+                // intended for Compose.
                 if (file.isMapping()) {
                     throw new SourceLocation(name, e.line()).fault("expected " + e.getMessage());
                 }

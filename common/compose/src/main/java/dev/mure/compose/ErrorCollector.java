@@ -9,10 +9,13 @@ import java.util.function.Supplier;
 
 /** Collects the errors of independent steps, so that one run reports all of them. */
 final class ErrorCollector {
-    /** More errors than these have a common cause, and nobody reads them. */
+    /** Beyond this number, errors most likely share a cause and are not worth listing. */
     private static final int MAX = 100;
 
-    /** A set: a fatal error carries all earlier ones, and nested steps add it again on its way out. */
+    /**
+     * A set, because a fatal error carries all earlier errors, and each enclosing step adds them again as it
+     * propagates.
+     */
     private final Set<ComposeException.Entry> entries = new LinkedHashSet<>();
 
     ErrorCollector copy() {
@@ -21,7 +24,7 @@ final class ErrorCollector {
         return copy;
     }
 
-    /** Returns the step's result, or nothing if it failed. */
+    /** Returns the step's result, or empty if it failed. */
     <T> Optional<T> attempt(Supplier<T> step) {
         try {
             return Optional.of(step.get());
@@ -39,7 +42,7 @@ final class ErrorCollector {
         }
     }
 
-    /** Throws all errors so far if this one is fatal, or if there are too many. */
+    /** Records the error. Throws all errors collected so far if it is fatal or if there are too many. */
     void add(ComposeException error) {
         entries.addAll(error.entries());
         if (error.isFatal() || entries.size() >= MAX) {
@@ -51,7 +54,7 @@ final class ErrorCollector {
         return entries.isEmpty();
     }
 
-    /** Returns all errors so far, together with one after which reading cannot go on. */
+    /** Returns a fatal exception with all errors collected so far, followed by the one that aborted reading. */
     ComposeException endingWith(ComposeException last) {
         List<ComposeException.Entry> all = new ArrayList<>(entries);
         all.addAll(last.entries());

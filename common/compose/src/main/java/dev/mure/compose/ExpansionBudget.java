@@ -1,6 +1,9 @@
 package dev.mure.compose;
 
-/** Bounds what files grow to: aliases, variables, ranges of ports, {@code extends} and {@code include} all make much of little. */
+/**
+ * Limits the expanded size of compose files. Aliases, variables, port ranges, {@code extends} and {@code include} can
+ * all amplify a small input.
+ */
 final class ExpansionBudget {
     static final int MAX_FILE_BYTES = 8 << 20;
     static final int MAX_DEPTH = 50;
@@ -18,7 +21,7 @@ final class ExpansionBudget {
         }
     }
 
-    /** For one more use of it. */
+    /** Charges for one more use of the value, including its children. */
     YamlValue spend(YamlValue value) {
         spend(value.place(), 1, value.place().key().length() + (value.isText() ? value.text().length() : 0));
         value.parts().forEach(this::spend);

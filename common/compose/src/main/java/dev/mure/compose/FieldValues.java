@@ -18,17 +18,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What any field of the schema holds, from and to YAML. Its type and name say how. */
+/** Converts the value of any schema field from and to YAML. The field's type and name determine the format. */
 final class FieldValues {
     private FieldValues() {}
 
-    /** Whether it is written as a mapping of its fields. */
+    /** True if the field is a message that is written as a mapping of its fields. */
     static boolean hasFields(FieldDescriptor field) {
         return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE && !isDuration(field)
                 && !field.getMessageType().equals(Share.getDescriptor());
     }
 
-    /** What can be set as that field of the message. */
+    /** Returns a value that can be assigned to the given field of the message. */
     static Object read(YamlValue value, FieldDescriptor field, Message.Builder message) {
         if (SpecDocument.isLabels(field)) {
             return labels(value);
@@ -84,7 +84,7 @@ final class FieldValues {
         };
     }
 
-    /** Sorted by key. */
+    /** Converts a mapping to labels, sorted by key. */
     static List<Label> labels(YamlValue mapping) {
         return new TreeMap<>(mapping.entries()).entrySet().stream()
                 .map(entry -> Label.newBuilder().setKey(entry.getKey()).setValue(entry.getValue().text()).build())

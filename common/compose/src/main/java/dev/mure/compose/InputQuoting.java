@@ -5,14 +5,14 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** How what users wrote appears in messages. */
+/** Formats user input for use in messages. */
 final class InputQuoting {
     private static final int SHOWN = 80;
     private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}&&[^ ]]");
 
     private InputQuoting() {}
 
-    /** What can't be seen, or would steer a terminal, is shown by its number. */
+    /** Replaces invisible characters and terminal control characters with their code points. */
     static String oneLine(String text) {
         return INVISIBLE.matcher(text).replaceAll(found -> "<U+%04X>".formatted(found.group().codePointAt(0)));
     }
@@ -25,7 +25,7 @@ final class InputQuoting {
         return '"' + shortened(text) + '"';
     }
 
-    /** The right spelling if one is near, or else the other advice. */
+    /** Returns a spelling suggestion if a similar name exists, otherwise the fallback advice. */
     static String advice(String typed, Collection<String> names, String otherwise) {
         String nearest = NameSuggestion.of(shortened(typed).toLowerCase(Locale.ROOT), names);
         return nearest == null ? otherwise : "did you mean " + nearest + '?';

@@ -4,7 +4,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Puts the values of variables into one text: {@code $A}, {@code ${A}}, and the forms with {@code :-}, {@code :+} and {@code :?}. */
+/**
+ * Substitutes variables in one string: {@code $A}, {@code ${A}}, and the forms with {@code :-}, {@code :+} and
+ * {@code :?}.
+ */
 final class Interpolation {
     private static final Pattern NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
     private static final Pattern OPERATOR = Pattern.compile(":?[-+?]");
@@ -29,16 +32,18 @@ final class Interpolation {
                 value -> value.text().contains("$") ? value.as(of(value.text(), value.place(), source)) : value);
     }
 
-    /** What is read as the document, whatever variables there are. */
+    /**
+     * Escapes dollar signs, so that interpolating the result yields the original document regardless of the variables.
+     */
     static YamlValue escaped(YamlValue document) {
         return document
                 .mapTexts(value -> value.text().contains("$") ? value.as(value.text().replace("$", "$$")) : value);
     }
 
     /**
-     * Up to the end, or within braces up to the one that closes them.
+     * Reads to the end of the string or, inside braces, to the closing brace.
      *
-     * @param used a default that is not needed asks for nothing
+     * @param used false for an operand whose value is not needed; its variables are then not required to be set
      */
     private String read(int depth, boolean used) {
         ExpansionBudget.checkDepth(place, depth);
@@ -61,12 +66,12 @@ final class Interpolation {
     private String unbraced(int depth) {
         String name = take(NAME);
         Optional<String> value = source.variable(name);
-        // Docker takes defaults as they are, and hashes of passwords stand there.
+        // Docker uses defaults verbatim, and they may contain password hashes.
         if (name.isEmpty() || (value.isEmpty() && depth > 0)) {
             return '$' + name;
         }
         if (value.isEmpty()) {
-            // Not named: it may be the rest of a password.
+            // The warning omits the name, because it may be part of a password.
             source.warnings().add(place,
                     "the variable after a $ is not set and counts as empty: set it, or write $$ for a dollar sign");
         }

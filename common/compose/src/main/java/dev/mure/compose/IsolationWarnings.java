@@ -3,7 +3,10 @@ package dev.mure.compose;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Words the warnings about ignored keys that may ask for isolation, so that they name the protection that a container lacks. */
+/**
+ * Builds the warnings about ignored keys that may request isolation. Each warning names the protection that the
+ * container lacks.
+ */
 final class IsolationWarnings {
     static final String NO_SUCH_SETTING = "services have no such setting";
 
@@ -16,7 +19,10 @@ final class IsolationWarnings {
         return KEYS;
     }
 
-    /** Returns why one of those keys has no effect. A value that asks for less isolation lacks no protection. */
+    /**
+     * Returns the warning text for one of these keys. A value that requests less isolation gets the generic text,
+     * because no protection is missing.
+     */
     static String reason(String key, YamlValue value) {
         String text = value.isText() ? value.text() : "";
         String missing = switch (key) {
@@ -49,7 +55,7 @@ final class IsolationWarnings {
         };
     }
 
-    /** Returns why a {@code network_mode} other than {@code host} and {@code none} has no effect. */
+    /** Returns the warning text for a {@code network_mode} other than {@code host} and {@code none}. */
     static String networkMode(String mode) {
         return mode.startsWith("service:") || mode.startsWith("container:")
                 ? "the container gets a network of its own, so its traffic is not confined to that of "

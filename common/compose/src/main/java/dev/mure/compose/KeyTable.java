@@ -17,11 +17,11 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The keys that a mapping may have, and the fields of a message that they stand for. One table serves for checking, merging, reading into a spec and
- * writing from one.
+ * Defines the keys that a mapping may have, and the message fields that they map to. The same table drives validation,
+ * merging, reading into a spec and writing from a spec.
  */
 final class KeyTable implements ValueSyntax {
-    /** So many keys are listed for somebody whose key is like none of them. */
+    /** The error for an unknown key with no close match lists the valid keys if there are at most this many. */
     private static final int FEW = 12;
 
     private final Descriptor type;
@@ -34,18 +34,18 @@ final class KeyTable implements ValueSyntax {
         this.type = type;
     }
 
-    /** Keys of which none stands for a field. */
+    /** Creates a table whose keys do not map to fields. */
     KeyTable() {
         this(com.google.protobuf.Empty.getDescriptor());
     }
 
-    /** A key whose meaning takes code of its own. */
+    /** Adds a key that is interpreted by custom code. */
     KeyTable key(String key, ValueSyntax form) {
         forms.put(key, form);
         return this;
     }
 
-    /** Keys that are called like their fields. */
+    /** Adds keys that have the same names as their fields. */
     KeyTable fields(String... keys) {
         Stream.of(keys).forEach(key -> field(key, key));
         return this;
@@ -55,24 +55,27 @@ final class KeyTable implements ValueSyntax {
         return field(key, path, CommonSyntaxes.of(path(path).getLast()));
     }
 
-    /** If the form is keys again, those fill the message at the path; at an empty path this same message. */
+    /**
+     * Adds a key for the field at the path. If the syntax is itself a key table, its keys fill the message at the path,
+     * or this message if the path is empty.
+     */
     KeyTable field(String key, String path, ValueSyntax form) {
         paths.put(key, path(path));
         return key(key, form);
     }
 
-    /** A second key for a field: it is read, and never written. */
+    /** Adds an alternative key for a field, which is read but never written. */
     KeyTable synonym(String key, String path) {
         synonyms.add(key);
         return field(key, path);
     }
 
-    /** Keys that have no effect here. */
+    /** Adds keys that are accepted but ignored with a warning. */
     KeyTable idle(String why, String... keys) {
         return idle((_, _) -> why, List.of(keys));
     }
 
-    /** The same, with a reason that depends on the key and its value. */
+    /** Adds ignored keys whose warning depends on the key and its value. */
     KeyTable idle(BiFunction<String, YamlValue, String> why, List<String> keys) {
         for (String key : keys) {
             idle.put(key, value -> why.apply(key, value));
@@ -101,7 +104,7 @@ final class KeyTable implements ValueSyntax {
         return CommonSyntaxes.mergeEntries(earlier, later, key -> forms.getOrDefault(key, CommonSyntaxes.ANY));
     }
 
-    /** Sets the fields that the long form has keys for, and names the keys without effect. */
+    /** Sets the fields for the keys present in the long form, and warns about ignored keys. */
     <B extends Message.Builder> B fill(YamlValue mapping, B message, WarningCollector warnings) {
         warn(mapping, warnings);
         ErrorCollector errors = new ErrorCollector();
@@ -128,7 +131,7 @@ final class KeyTable implements ValueSyntax {
         return sources;
     }
 
-    /** One that is turned off asks for nothing. */
+    /** Warns about ignored keys, except those set to {@code false}, which request nothing. */
     void warn(YamlValue mapping, WarningCollector warnings) {
         mapping.entries().forEach((key, value) -> {
             Function<YamlValue, String> why = idle.get(key);
@@ -155,7 +158,7 @@ final class KeyTable implements ValueSyntax {
         message.setField(field, read);
     }
 
-    /** The keys for those fields that the message has. */
+    /** Returns a mapping with the keys for the fields that are set in the message. */
     YamlValue write(Message message) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
         paths.forEach((key, path) -> held(message, path).ifPresent(held -> entries.put(key,
@@ -170,11 +173,11 @@ final class KeyTable implements ValueSyntax {
             return keys.write((Message) held);
         }
         YamlValue value = FieldValues.write(held, path.getLast());
-        // Such a list can't say an empty text: the reader skips it.
+        // A string list cannot represent an empty string, because the reader skips empty entries.
         return CommonSyntaxes.TEXTS.equals(form) && value.texts().contains("") ? YamlValue.NOTHING : value;
     }
 
-    /** In the order of this table. */
+    /** Returns the mapping with its keys in the order of this table. */
     YamlValue ordered(YamlValue mapping) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
         forms.forEach((key, form) -> {
@@ -201,7 +204,7 @@ final class KeyTable implements ValueSyntax {
                         : "check its spelling and indentation"));
     }
 
-    /** Where a key is known that is not indented far enough. */
+    /** Returns the nested keys under which the key would be valid, in case it is not indented far enough. */
     private Optional<String> home(String key) {
         return forms.entrySet().stream()
                 .filter(entry -> entry.getValue() instanceof KeyTable keys && keys.forms.containsKey(key))

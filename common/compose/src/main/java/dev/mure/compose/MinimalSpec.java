@@ -16,7 +16,10 @@ import dev.mure.v1.UpdateConfig;
 import java.util.Comparator;
 import java.util.TreeSet;
 
-/** The least that has to be said for managers to store a spec: none of the defaults that {@code spec.proto} names, and no order that they ignore. */
+/**
+ * Reduces a spec to the minimum that managers would store identically: drops the defaults documented in
+ * {@code spec.proto}, and sorts the lists whose order managers ignore.
+ */
 final class MinimalSpec {
     private static final Duration ZERO = Duration.getDefaultInstance();
 
@@ -45,7 +48,7 @@ final class MinimalSpec {
         return (ServiceSpec) without(sorted.build(), defaults(spec));
     }
 
-    /** Some depend on what else the spec says. */
+    /** Returns the defaults for a spec; some of them depend on its other fields. */
     private static ServiceSpec defaults(ServiceSpec spec) {
         ServiceSpec.Builder defaults = ServiceSpec.newBuilder().setUpdate(defaults(spec.getUpdate()))
                 .setRollback(defaults(spec.getRollback()));
@@ -81,7 +84,10 @@ final class MinimalSpec {
                 .setCanaryWait(ZERO).build();
     }
 
-    /** A part that is left empty goes too, unless it is a choice. */
+    /**
+     * Clears the fields that equal their defaults. A nested message that becomes empty is cleared too, unless it
+     * selects a oneof case.
+     */
     private static Message without(Message message, Message defaults) {
         Message.Builder rest = message.toBuilder();
         message.getAllFields().forEach((field, held) -> {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** A service's {@code volumes}, {@code tmpfs} and {@code shm_size}, and the top-level {@code volumes}. */
+/** Reads a service's {@code volumes}, {@code tmpfs} and {@code shm_size} keys, and the top-level {@code volumes}. */
 final class MountKeys {
     static final KeyTable DECLARATION = StackNamespace.declaration(VolumeOptions.getDescriptor())
             .field("driver", "driver_config.name")
@@ -38,7 +38,10 @@ final class MountKeys {
 
     private MountKeys() {}
 
-    /** Docker leaves the mounts of a service that two files have in this order, and another order is another task. */
+    /**
+     * Sorts mounts by target, as Docker does for a service defined in two files. A different order would be a different
+     * task spec.
+     */
     static YamlValue sorted(YamlValue mounts) {
         return mounts.as(mounts.items().stream().sorted(Comparator.comparing(MountKeys::target)).toList());
     }
@@ -97,7 +100,7 @@ final class MountKeys {
             memory.put("/dev/shm", shared.as("/dev/shm:size=" + shared.text()));
         }
         service.get("tmpfs").items().forEach(text -> memory.put(text.text().split(":", 2)[0], text));
-        // Files for Docker have both, since it heeds only the mount.
+        // Files written for Docker often have both, because Docker honors only the mount.
         mounts.forEach(mount -> memory.remove(target(mount)));
         memory.values().forEach(text -> mounts.add(tmpfs(text, namespace.warnings())));
         ErrorCollector errors = new ErrorCollector();
@@ -107,7 +110,7 @@ final class MountKeys {
         return read;
     }
 
-    /** {@code /run:size=64m,mode=1777} */
+    /** Converts a {@code tmpfs} entry such as {@code /run:size=64m,mode=1777} to a long-form mount. */
     private static YamlValue tmpfs(YamlValue text, WarningCollector warnings) {
         String[] parts = text.text().split(":", 2);
         YamlValue mount = text.as(parts[0]).orUnder("target").with("type", "tmpfs");

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * {@code x-mure}: any field by its name in the schema, laid over what the keys of Compose have said. Mappings are merged, a list takes the place
- * of a list, and null takes a field or label away.
+ * Implements {@code x-mure}, which sets any field by its schema name and overrides the standard Compose keys. Mappings
+ * are merged, lists are replaced, and null clears a field or label.
  */
 final class MureExtension {
     static final String KEY = "x-mure";
@@ -40,7 +40,7 @@ final class MureExtension {
         return message;
     }
 
-    /** What makes the wanted message of another one; empty if they are equal. */
+    /** Returns the {@code x-mure} value that turns {@code actual} into {@code desired}; empty if they are equal. */
     static YamlValue between(Message found, Message wanted) {
         Map<String, YamlValue> fields = new LinkedHashMap<>();
         for (FieldDescriptor field : wanted.getDescriptorForType().getFields()) {

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** A service's {@code networks} and {@code network_mode}, and the top-level {@code networks}. */
+/** Reads a service's {@code networks} and {@code network_mode} keys, and the top-level {@code networks}. */
 final class NetworkKeys {
     static final String DEFAULT = "default";
 
@@ -38,7 +38,10 @@ final class NetworkKeys {
 
     private NetworkKeys() {}
 
-    /** Tells whether {@code network_mode} can name a network; it then excludes other networks and published ports. */
+    /**
+     * True if the network is a supported {@code network_mode}. Such a network excludes other networks and published
+     * ports.
+     */
     static boolean isMode(String network) {
         return network.equals(BuiltInNetworks.HOST) || network.equals(BuiltInNetworks.NONE);
     }
@@ -75,7 +78,9 @@ final class NetworkKeys {
         return MureExtension.apply(value.get(MureExtension.KEY), attachment).build();
     }
 
-    /** The stack's own networks; as with Docker, only those that a service is in. */
+    /**
+     * Returns the networks that the stack owns. As in Docker, only networks that a service is attached to are included.
+     */
     static List<StackNetwork> own(List<StackService> services, StackNamespace namespace, ErrorCollector errors) {
         Set<String> used = services.stream().flatMap(service -> service.getSpec().getTask().getNetworksList().stream())
                 .map(NetworkAttachment::getTarget).filter(name -> !name.equals(BuiltInNetworks.HOST))

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** A service's {@code ports}. */
+/** Reads a service's {@code ports} key. */
 final class PortKeys {
     static final KeyTable KEYS = new KeyTable(IngressPort.getDescriptor())
             .field("target", "target_port")
@@ -29,14 +29,15 @@ final class PortKeys {
 
     private PortKeys() {}
 
-    /** Long forms with one port each. */
+    /** Expands an entry to long-form entries with one port each. */
     private static Stream<YamlValue> spread(YamlValue port, ReadContext source) {
         if (!port.isMapping()) {
             return source.isOpen(port) || port.text().isEmpty()
                     ? Stream.of(port)
                     : parse(port, source, entry -> longForm(port.emptied(), entry));
         }
-        // Numbers may be ranges here; all else is checked first, as a missing target may be a misspelt one.
+        // The numbers may be ranges here. Validate the other keys first, because a missing target may just be
+        // misspelled.
         KEYS.read(port.without("target").without("published"), source);
         YamlValue target = port.required("target");
         YamlValue published = port.get("published");

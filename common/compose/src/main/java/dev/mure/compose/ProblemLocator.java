@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** Finds the key and line in compose files from which a field of a spec was read. */
 final class ProblemLocator {
     private static final String CONTAINER = "task.container.";
-    /** The keys for fields that {@link KeyTable} does not fill by itself. */
+    /** The compose keys of the fields that {@link KeyTable} does not fill by itself. */
     private static final Map<String, List<String>> KEYS_OF_FIELDS = Map.ofEntries(
             Map.entry("depends_on", List.of("depends_on")),
             Map.entry(CONTAINER + "env", List.of("environment")),
@@ -31,11 +31,11 @@ final class ProblemLocator {
             Map.entry("task.resources.swap_bytes", List.of("memswap_limit")),
             Map.entry("replicated_job.total_completions", List.of("deploy.replicas", "scale")),
             Map.entry("network.subnet", List.of("ipam.config")));
-    /** The keys that identify an entry of a list; the first one that the entry has counts. */
+    /** The keys that identify a list entry; the first one present in the entry is used. */
     private static final List<String> IDENTITIES = List.of("published", "target", "source");
 
     private final YamlValue document;
-    /** By kind and whole name. */
+    /** The declared objects by kind and full name. */
     private final Map<Kind, Map<String, YamlValue>> objects = new EnumMap<>(Kind.class);
 
     ProblemLocator(StackNamespace namespace) {
@@ -48,13 +48,16 @@ final class ProblemLocator {
         }
     }
 
-    /** Returns the place that is nearest to a location; none for an object that no file declares. */
+    /**
+     * Returns the source location closest to a spec location; {@link SourceLocation#NONE} for an object that no file
+     * declares.
+     */
     SourceLocation of(Location location) {
         YamlValue object = location.kind() == Kind.STACK
                 ? document
                 : objects.getOrDefault(location.kind(), Map.of()).getOrDefault(location.name(), YamlValue.NOTHING);
         if (location.kind() == Kind.STACK) {
-            // The name may come from the command line.
+            // The stack name may come from the command line, so it has no source location.
             return location.field().equals("services") ? object.get("services").place() : SourceLocation.NONE;
         }
         List<YamlValue> keys = location.field().isEmpty() ? List.of() : keys(object, location);
@@ -62,12 +65,17 @@ final class ProblemLocator {
                 .or(() -> keys.stream().findFirst()).orElse(object).place();
     }
 
-    /** Returns the text without the flag that the place replaces. A subject that quotes an entry stays. */
+    /**
+     * Returns the problem's text without the flag name, which the source location replaces. A subject that quotes an
+     * entry is kept.
+     */
     static String text(SpecProblem problem) {
         return problem.subject().contains("\"") ? problem.message() : problem.text();
     }
 
-    /** {@code x-mure} comes first, since it is laid over the other keys. */
+    /**
+     * Returns the values that may have set the field. {@code x-mure} comes first, because it overrides the other keys.
+     */
     private static List<YamlValue> keys(YamlValue object, Location location) {
         String field = location.field();
         KeyTable table = switch (location.kind()) {
@@ -90,7 +98,7 @@ final class ProblemLocator {
         return value;
     }
 
-    /** Of duplicates, the last one is the wrong one. */
+    /** Finds the list entry with the given id. Among duplicates, the last one is the offending entry. */
     private static Optional<YamlValue> entry(YamlValue list, String wanted) {
         Stream<YamlValue> matching = list.isMapping()
                 ? list.entries().entrySet().stream()
@@ -110,7 +118,10 @@ final class ProblemLocator {
                 .orElseGet(() -> item.parts().stream().anyMatch(part -> identifies(part, wanted)));
     }
 
-    /** Specs have a prefix where files need none: the stack's name, or {@code CAP_}. */
+    /**
+     * True if the name in the file denotes the name in the spec, which may have a prefix that files omit: the stack
+     * name, or {@code CAP_}.
+     */
     private static boolean means(String written, String inSpec) {
         return ('_' + inSpec).toLowerCase(Locale.ROOT).endsWith('_' + written.toLowerCase(Locale.ROOT));
     }

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What the words of a file are read against.
+ * The context in which the values of a compose file are resolved.
  *
- * @param directory where relative paths begin
- * @param interpolates else variables stay in the text
+ * @param directory the base directory for relative paths
+ * @param interpolates if false, variables are left unresolved
  */
 record ReadContext(Path directory, Function<String, Optional<String>> variables, boolean interpolates, ComposeFileSystem disk,
         WarningCollector warnings) {
@@ -31,18 +31,18 @@ record ReadContext(Path directory, Function<String, Optional<String>> variables,
         return in(Objects.requireNonNullElse(file.getParent(), file));
     }
 
-    /** With values for the variables that have none so far. */
+    /** Returns a context with fallback values for variables that are not yet set. */
     ReadContext withDefaults(Map<String, String> defaults) {
         return new ReadContext(directory, name -> variable(name).or(() -> Optional.ofNullable(defaults.get(name))),
                 interpolates, disk, warnings);
     }
 
-    /** Whether it has a variable left in it, so that nobody knows yet what it means. */
+    /** True if the value contains an unresolved variable, so that it cannot be interpreted yet. */
     boolean isOpen(YamlValue value) {
         return !interpolates && value.isText() && value.text().contains("$");
     }
 
-    /** The absolute path that a value means. */
+    /** Resolves a value to an absolute path. */
     Path path(YamlValue value) {
         String path = value.text();
         if (path.equals("~") || path.startsWith("~/")) {

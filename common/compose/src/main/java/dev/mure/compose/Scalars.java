@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 
-/** Numbers, sizes, times and words as compose files have them, with or without quotes. */
+/** Parses the scalars of compose files, quoted or not: booleans, numbers, sizes, durations and enum values. */
 final class Scalars {
     private static final int MAX_LENGTH = 64;
     private static final String SIZE_UNITS = "KMGT";
@@ -33,24 +33,27 @@ final class Scalars {
         return parse(value, "a whole number", Long::parseLong);
     }
 
-    /** −1 stands for any amount. */
+    /** Parses a size in bytes; −1 means unlimited. */
     static long size(YamlValue value) {
         return parse(value, ByteSize.EXPECTED, text -> text.equals("-1") ? -1 : ByteSize.parse(text.replace(" ", "")));
     }
 
-    /** Exactly, in the largest unit that allows it. */
+    /** Formats a size in the largest unit that represents it exactly. */
     static String size(long bytes) {
         int unit = bytes <= 0 ? 0 : Math.min(Long.numberOfTrailingZeros(bytes) / 10, SIZE_UNITS.length());
         return (bytes >> (10 * unit)) + (unit == 0 ? "" : SIZE_UNITS.substring(unit - 1, unit));
     }
 
-    /** A number alone is seconds. */
+    /** Parses a duration; a number without a unit is in seconds. */
     static Duration duration(YamlValue value) {
         return parse(value, GoDuration.EXPECTED,
                 text -> DockerText.of(GoDuration.parse(text.matches("[0-9.]+") ? text + 's' : text)));
     }
 
-    /** Permissions are octal, but for a bare number that makes sense as the decimal one for which Docker takes it, and as which it prints them. */
+    /**
+     * Parses file permissions as octal. An unquoted number that is a plausible mode in decimal is parsed as decimal,
+     * because Docker reads and prints modes that way.
+     */
     static int mode(YamlValue value) {
         return parse(value, "permissions such as 0440", text -> {
             boolean decimal = value.isBare() && !text.startsWith("0")
@@ -59,13 +62,13 @@ final class Scalars {
         });
     }
 
-    /** One of the words, in any case. */
+    /** Returns the choice that the value equals, ignoring case. */
     static String word(YamlValue value, List<String> words) {
         return words.stream().filter(value.text()::equalsIgnoreCase).findFirst()
                 .orElseThrow(() -> value.invalid("one of " + String.join(", ", words)));
     }
 
-    /** Digits may be grouped, as YAML allows: {@code 65_536}. */
+    /** Parses a value, allowing YAML's digit grouping: {@code 65_536}. */
     static <T> T parse(YamlValue value, String expected, Function<String, T> parser) {
         if (value.text().length() > MAX_LENGTH) {
             throw value.invalid(expected);
@@ -77,7 +80,7 @@ final class Scalars {
         }
     }
 
-    /** With a parser that says itself what it expects. */
+    /** Parses a value with a parser whose exception describes the expected format. */
     static <T> T parse(YamlValue value, Function<String, T> parser) {
         try {
             return parser.apply(value.text());

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** {@code secrets} and {@code configs}, of a service and at the top level. */
+/** Reads the {@code secrets} and {@code configs} keys, both of a service and at the top level. */
 final class SecretAndConfigKeys {
     static final String SECRETS = "secrets";
     static final String CONFIGS = "configs";
@@ -72,7 +72,7 @@ final class SecretAndConfigKeys {
                 .setName(target(value));
     }
 
-    /** The stack's own secrets or configs. */
+    /** Returns the secrets or configs that the stack owns. */
     static List<StackFile> own(String section, StackNamespace namespace, Function<YamlValue, ByteString> contents,
             ErrorCollector errors) {
         Map<String, StackFile> files = new TreeMap<>();
@@ -102,7 +102,7 @@ final class SecretAndConfigKeys {
             return source.disk().content(source.path(file), file.place());
         }
         YamlValue variable = declaration.get("environment");
-        // Not named: who writes ${NAME} there has the secret itself in its place.
+        // The error omits the name: if the user wrote ${NAME}, interpolation has replaced it with the secret itself.
         String text = variable.isGiven()
                 ? source.variable(variable.text()).orElseThrow(() -> variable
                         .fault("no variable of that name is set: set it in the shell or in .env, and name it here without $"))

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** {@code depends_on} and {@code profiles}: which services there are, and which wait for which. */
+/** Reads {@code depends_on} and {@code profiles}, which determine the active services and their startup order. */
 final class ServiceDependencies {
     private static final String KEY = "depends_on";
     private static final String COMPLETED = "service_completed_successfully";
@@ -19,7 +19,10 @@ final class ServiceDependencies {
 
     private ServiceDependencies() {}
 
-    /** The services that these profiles turn on, each depending only on such ones. */
+    /**
+     * Returns the services that the profiles enable. Dependencies on inactive services are dropped, and reported as
+     * errors unless they are optional.
+     */
     static YamlValue active(YamlValue services, Set<String> profiles, ReadContext source, ErrorCollector errors) {
         YamlValue active = services.filter(service -> service.get("profiles").items().isEmpty() || profiles.contains("*")
                 || !Collections.disjoint(profiles, service.get("profiles").texts()))
@@ -36,7 +39,9 @@ final class ServiceDependencies {
         }).filter(YamlValue::isGiven)));
     }
 
-    /** @param services all but the one that has the dependency */
+    /**
+     * @param services all services except the dependent one
+     */
     private static ComposeException missing(String name, YamlValue how, YamlValue services) {
         return how.fault(services.has(name)
                 ? InputQuoting.quoted(name) + " is turned off: add --profile "
@@ -49,7 +54,7 @@ final class ServiceDependencies {
         return service.get(KEY).entries().keySet();
     }
 
-    /** The services whose end others wait for. */
+    /** Returns the services whose completion other services wait for. */
     static Set<String> awaited(YamlValue services) {
         return services.parts().stream().flatMap(service -> service.get(KEY).entries().entrySet().stream())
                 .filter(entry -> entry.getValue().get("condition").text().equals(COMPLETED))

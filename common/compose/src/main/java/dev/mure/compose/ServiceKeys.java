@@ -14,7 +14,10 @@ import dev.mure.v1.UpdateConfig;
 import java.util.Comparator;
 import java.util.List;
 
-/** All keys of a service, in the order in which they are written. {@link ServiceReader} gives meaning to those that are not simply a field. */
+/**
+ * Defines all keys of a service, in output order. {@link ServiceReader} interprets the keys that do not map directly to
+ * a field.
+ */
 final class ServiceKeys {
     private static final String CONTAINER = "task.container.";
     private static final String GPUS = "reserve GPUs with generic_resources";
@@ -123,7 +126,7 @@ final class ServiceKeys {
 
     private static YamlValue merge(YamlValue earlier, YamlValue later) {
         String driver = earlier.get("logging").get("driver").text();
-        // The options of one log driver are wrong for another.
+        // The options of one log driver are invalid for another.
         boolean sameDriver = driver.isEmpty() || later.get("logging").get("driver").textOr(driver).equals(driver);
         YamlValue merged = KEYS.merge(sameDriver ? earlier : earlier.without("logging"), later);
         return earlier.has("volumes") && merged.has("volumes")
@@ -149,7 +152,7 @@ final class ServiceKeys {
         return words(test.isText() ? test.as(List.of(test.as("CMD-SHELL"), test)) : test, source);
     }
 
-    /** A name may have several addresses. */
+    /** Converts the mapping form of {@code extra_hosts} to a list. A host name may have several addresses. */
     private static YamlValue listed(YamlValue hosts, ReadContext source) {
         return hosts.as(hosts.entries().entrySet().stream()
                 .flatMap(host -> host.getValue().items().stream()

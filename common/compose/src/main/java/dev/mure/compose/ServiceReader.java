@@ -24,10 +24,13 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Makes the spec of a service from its long form. Of what Docker reads too, it makes what {@code docker stack deploy} sends, to the order of lists. */
+/**
+ * Builds a service spec from its long form. For the keys that Docker also supports, the result matches what
+ * {@code docker stack deploy} sends, including the order of lists.
+ */
 final class ServiceReader {
     static final String IMAGE_LABEL = "com.docker.stack.image";
-    /** In {@code x-mure}: variables and ports are not sorted. */
+    /** Key in {@code x-mure} that disables the sorting of environment variables and ports. */
     static final String KEEP_ORDER = "keep_order";
 
     private final YamlValue service;
@@ -36,7 +39,9 @@ final class ServiceReader {
     private final ErrorCollector errors;
     private final ServiceSpec.Builder spec = ServiceSpec.newBuilder();
 
-    /** @param errors gets the errors; the spec then lacks the keys that have them */
+    /**
+     * @param errors collects the errors; the invalid keys are omitted from the spec
+     */
     ServiceReader(YamlValue service, StackNamespace namespace, ErrorCollector errors) {
         this.errors = errors;
         this.service = service;
@@ -45,10 +50,10 @@ final class ServiceReader {
     }
 
     /**
-     * The spec.
+     * Builds the spec.
      *
-     * @param name its key in the file
-     * @param awaited another service waits for its end
+     * @param name the service's key in the file
+     * @param awaited true if another service waits for this one to complete
      */
     ServiceSpec read(String name, boolean awaited) {
         String image = service.get("image").text();
@@ -71,7 +76,7 @@ final class ServiceReader {
         return spec.build();
     }
 
-    /** Returns the error of a service without an image. */
+    /** Returns the error for a service without an image. */
     static ComposeException noImage(YamlValue service) {
         return service.fault(service.has("build")
                 ? "has no image, and nothing is built here: build and push one, and name it with image"
@@ -151,7 +156,7 @@ final class ServiceReader {
         container.clearCapabilityAdd().addAllCapabilityAdd(added).clearCapabilityDrop().addAllCapabilityDrop(dropped);
     }
 
-    /** Compose says −1 for no limit, and counts the memory into that of swap. */
+    /** Converts Compose's conventions for limits: −1 means unlimited, and the swap limit includes the memory limit. */
     private void limits() {
         ResourceAmounts limits = spec.getTask().getResources().getLimits();
         if (limits.getPids() == -1) {

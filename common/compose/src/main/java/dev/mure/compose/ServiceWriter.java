@@ -19,12 +19,14 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Says a service with the keys of Compose as far as they go. Then that is read again, and whatever came out differently is put right under
- * {@code x-mure}: so no field can get lost, not even one that is added to the schema later.
+ * Writes a service with standard Compose keys as far as possible, then reads the result back and puts any difference
+ * under {@code x-mure}. No field can therefore be lost, not even one that is added to the schema later.
  */
 final class ServiceWriter {
     private static final YamlValue EMPTY = YamlValue.of(Map.of());
-    /** Lists of a container that their keys can't always say, for example in another order. */
+    /**
+     * Compose keys of the container's list fields that they cannot always represent, for example because of the order.
+     */
     private static final Map<String, String> KEYS_OF_LISTS = Map.of("env", "environment", "hosts", "extra_hosts",
             "ulimits", "ulimits", "capability_add", "cap_add", "capability_drop", "cap_drop");
 
@@ -56,7 +58,7 @@ final class ServiceWriter {
         if (!rest(ordered).equals(rest(service))) {
             service = ordered;
         }
-        // Nobody is to edit a key that has no effect.
+        // Drop the keys that x-mure overrides, so that users do not edit a key that has no effect.
         for (String field : rest(service).get("task").get("container").entries().keySet()) {
             service = service.without(KEYS_OF_LISTS.getOrDefault(field, ""));
         }
@@ -64,7 +66,7 @@ final class ServiceWriter {
                 .withAny(MureExtension.KEY, CommonSyntaxes.mergeEntries(service.get(MureExtension.KEY), rest(service), _ -> CommonSyntaxes.ANY));
     }
 
-    /** What is still to be said. */
+    /** Returns the part of the spec that the YAML does not express yet. */
     private YamlValue rest(YamlValue service) {
         ErrorCollector errors = new ErrorCollector();
         ServiceSpec read = new ServiceReader(service, declarations.namespace(), errors).read(name, false);
@@ -133,7 +135,7 @@ final class ServiceWriter {
     private YamlValue mount(Mount mount) {
         YamlValue value = MountKeys.KEYS.write(mount);
         if (mount.getTmpfsOptions().getSizeBytes() != 0) {
-            // Docker takes no unit there.
+            // Docker does not accept a unit here.
             value = value.with("tmpfs",
                     value.get("tmpfs").with("size", EMPTY.asBare(mount.getTmpfsOptions().getSizeBytes())));
         }
@@ -154,7 +156,7 @@ final class ServiceWriter {
                 .with("source", key));
     }
 
-    /** An entry of a list with an {@code x-mure} of its own, if it needs one. */
+    /** Adds an {@code x-mure} key to a list entry if reading the entry would not reproduce the desired message. */
     private YamlValue exact(YamlValue entry, BiFunction<YamlValue, StackNamespace, Message> reader, Message wanted) {
         return entry.withAny(MureExtension.KEY, MureExtension.between(reader.apply(entry, declarations.namespace()), wanted));
     }

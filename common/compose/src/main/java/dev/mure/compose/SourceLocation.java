@@ -4,13 +4,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where something is written.
+ * The location of a value in a compose file.
  *
- * @param line from 1; 0 for the file as a whole
- * @param parent of the mapping that has it under {@code key}
+ * @param line the 1-based line number; 0 for the file as a whole
+ * @param parent the location of the mapping that contains the value under {@code key}
  */
 record SourceLocation(String file, int line, @Nullable SourceLocation parent, String key) {
-    /** Of what was not read from a file. */
+    /** The location of values that were not read from a file. */
     static final SourceLocation NONE = new SourceLocation("", 0);
 
     SourceLocation(String file, int line) {
@@ -29,7 +29,7 @@ record SourceLocation(String file, int line, @Nullable SourceLocation parent, St
         return line == 0 ? file : file + ':' + line;
     }
 
-    /** {@code compose.yml:7: services.web.ports: TEXT} */
+    /** Prefixes a message with this location: {@code compose.yml:7: services.web.ports: TEXT}. */
     String says(String text) {
         return (file.isEmpty() ? "" : fileAndLine() + ": ") + (parent == null ? "" : path() + ": ") + text;
     }

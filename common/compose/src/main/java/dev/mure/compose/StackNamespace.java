@@ -3,14 +3,19 @@ package dev.mure.compose;
 import com.google.protobuf.Descriptors.Descriptor;
 import dev.mure.docker.StackLabel;
 
-/** A stack's name with the networks, volumes, secrets and configs that its document declares: what the short names in services mean. */
+/**
+ * Resolves the short names in services to the networks, volumes, secrets and configs that a stack's document declares.
+ */
 record StackNamespace(String stack, YamlValue document, WarningCollector warnings, ExpansionBudget budget) {
 
     StackNamespace(String stack, YamlValue document, WarningCollector warnings) {
         this(stack, document, warnings, new ExpansionBudget());
     }
 
-    /** The top-level form of one of them. As with Docker, what a later file declares takes the place of the earlier declaration. */
+    /**
+     * Returns the syntax of a top-level section of declarations. As in Docker, a declaration in a later file replaces
+     * the earlier one entirely.
+     */
     static ValueSyntax declarations(KeyTable keys) {
         KeyTable old = new KeyTable().key("name", CommonSyntaxes.TEXT);
         return CommonSyntaxes.named(keys.after((value, source) -> {
@@ -22,7 +27,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
         }).merged((_, later) -> later));
     }
 
-    /** The keys that all declarations have. */
+    /** Returns a table with the keys that all declarations share. */
     static KeyTable declaration(Descriptor type) {
         return new KeyTable(type).key("name", CommonSyntaxes.TEXT).key("external", CommonSyntaxes.TRUTH).fields("labels");
     }
@@ -31,7 +36,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
         return Scalars.truth(declaration.get("external"));
     }
 
-    /** The declaration that a service refers to. */
+    /** Returns the declaration that a service references. */
     YamlValue declared(String section, YamlValue key) {
         YamlValue all = document.get(section);
         if (!all.has(key.text())) {
@@ -42,7 +47,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
         return all.get(key.text());
     }
 
-    /** Names what declarations say in vain. */
+    /** Warns about settings of external objects, which have no effect. */
     void warnOfExternals(String section) {
         document.get(section).parts().stream().filter(StackNamespace::isExternal)
                 .flatMap(declaration -> declaration.without("external").without("name").without("driver").parts()
@@ -53,7 +58,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
                                 : "")));
     }
 
-    /** Its name in the cluster. */
+    /** Returns the name of a declared object in the cluster. */
     String name(String key, YamlValue declaration) {
         return declaration.get("name").textOr(isExternal(declaration) ? key : stack + '_' + key);
     }
@@ -62,7 +67,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
         return document.get("services").get(key).get(MureExtension.KEY).get("name").textOr(stack + '_' + key);
     }
 
-    /** With the stack's label among its {@code labels}. */
+    /** Returns the value with the stack's label added to its {@code labels}. */
     YamlValue labelled(YamlValue owner) {
         return owner.with("labels", owner.get("labels").with(StackLabel.KEY, stack));
     }

@@ -11,17 +11,20 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Builds the spec of a stack from the merged document, and checks it by the managers' rules.
+ * Builds the spec of a stack from the merged document, and validates it with the managers' rules.
  *
- * @param errors has those of reading the files, and gets all further ones
+ * @param errors holds the errors from reading the files, and collects all further errors
  */
 record StackReader(StackNamespace namespace, ErrorCollector errors) {
-    /** Lets the other keys of a service be checked whose image is missing or was reported as wrong. */
+    /**
+     * Placeholder that allows validating the other keys of a service whose image is missing or already reported as
+     * invalid.
+     */
     private static final String ANY_IMAGE = "image";
 
-    /** Returns as much of the stack as has no errors. */
+    /** Returns the stack without the parts that have errors. */
     StackSpec read(Function<YamlValue, ByteString> contents) {
-        // An earlier error, such as a misspelt key, may be the reason for a missing image.
+        // An earlier error, such as a misspelled key, may be the cause of a missing image.
         boolean complete = errors.isEmpty();
         YamlValue services = namespace.document().get("services");
         Stream.of("networks", "volumes", "secrets", "configs").forEach(namespace::warnOfExternals);
@@ -43,12 +46,13 @@ record StackReader(StackNamespace namespace, ErrorCollector errors) {
                 .build();
     }
 
-    /** Adds the errors and warnings that managers would have, each at its key. */
+    /** Adds the errors and warnings that managers would report, each at the location of its key. */
     void check(StackSpec stack) {
         errors.attempt(() -> new ProblemLocator(namespace)).ifPresent(places -> {
             List<SpecProblem> all = StackValidation.problems(stack, SpecProblem.Syntax.COMPOSE);
             boolean refused = all.stream().anyMatch(SpecProblem::isError);
-            // Each place costs a scan of its list, and the lists of a refused file may be of any length.
+            // Skip warnings if there are errors: each lookup scans a list, and the lists of a rejected file may be
+            // arbitrarily long.
             for (SpecProblem problem : all.stream().filter(one -> one.isError() == refused).distinct().toList()) {
                 SourceLocation place = places.of(problem.location());
                 String text = place.equals(SourceLocation.NONE) ? problem.message() : ProblemLocator.text(problem);

@@ -2,18 +2,18 @@ package dev.mure.compose;
 
 import java.util.function.BinaryOperator;
 
-/** The ways in which something may be written, and how two files that both have it are merged. */
+/** Defines the accepted forms of a value, and how its values from two files are merged. */
 @FunctionalInterface
 interface ValueSyntax {
-    /** Checks it and brings it into the one long form that all later steps see. */
+    /** Validates the value and normalizes it to the long form that all later steps use. */
     YamlValue read(YamlValue value, ReadContext source);
 
-    /** Of two long forms. */
+    /** Merges two long-form values. By default, the later value wins. */
     default YamlValue merge(YamlValue earlier, YamlValue later) {
         return later;
     }
 
-    /** The same form, merged in another way. */
+    /** Returns this syntax with a different merge function. */
     default ValueSyntax merged(BinaryOperator<YamlValue> merging) {
         ValueSyntax form = this;
         return new ValueSyntax() {
@@ -29,7 +29,7 @@ interface ValueSyntax {
         };
     }
 
-    /** The same form, and short ones that a first step writes out. */
+    /** Returns a syntax that first applies the preprocessor, which expands short forms, and then this syntax. */
     default ValueSyntax after(ValueSyntax first) {
         ValueSyntax both = (value, source) -> source.isOpen(value) ? value : read(first.read(value, source), source);
         return both.merged((earlier, later) -> earlier.isText() || later.isText() ? later : merge(earlier, later));

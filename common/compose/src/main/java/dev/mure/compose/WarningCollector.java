@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What is taken, but may not do what its author thinks. A line that several services share is named once. */
+/**
+ * Collects warnings about input that is accepted but may not behave as its author expects. A line shared by several
+ * services is reported once.
+ */
 final class WarningCollector {
     private record Warning(SourceLocation place, String text) {}
 

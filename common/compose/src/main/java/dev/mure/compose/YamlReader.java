@@ -25,7 +25,10 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.parser.ParserImpl;
 import org.snakeyaml.engine.v2.scanner.StreamReader;
 
-/** Reads YAML into values, with aliases and merge keys resolved. No message has any of the text, which may hold passwords. */
+/**
+ * Parses YAML into values, resolving aliases and merge keys. Error messages never quote the input, because it may
+ * contain passwords.
+ */
 final class YamlReader {
     private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
     private static final Pattern NO_BREAK_SPACE = Pattern.compile("[ -]*+([\\w.-]++:)?\\xA0");
@@ -36,15 +39,15 @@ final class YamlReader {
         this.budget = budget;
     }
 
-    /** The documents of a file that are not empty. */
+    /** Returns the non-empty documents of a file. */
     static List<YamlValue> read(String file, String text, ExpansionBudget budget) {
         SourceLocation start = new SourceLocation(file, 1);
-        // The default schema leaves merge keys alone, so that a key which stands twice can be told from one that is merged in.
+        // The default schema does not resolve merge keys, so a duplicate key can be distinguished from a merged one.
         LoadSettings settings = LoadSettings.builder()
                 .setMaxAliasesForCollections(ExpansionBudget.MAX_VALUES)
                 .setAllowNonScalarKeys(true)
                 .setCodePointLimit(Integer.MAX_VALUE)
-                // Read in pieces, a long line would be copied again for each.
+                // With a smaller buffer, a long line would be copied again on every refill.
                 .setBufferSize(text.length() + 1)
                 .build();
         List<YamlValue> documents = new ArrayList<>();
@@ -63,7 +66,7 @@ final class YamlReader {
         return documents.stream().filter(YamlValue::isGiven).toList();
     }
 
-    /** What copying from a page leaves behind, up to the line where the parser gave up. */
+    /** Looks for artifacts of copying from a web page, up to the line where parsing failed. */
     private static Optional<ComposeException> pasted(SourceLocation file, String text, int last) {
         List<String> lines = text.lines().limit(last).toList();
         for (int i = 0; i < lines.size(); i++) {
@@ -164,7 +167,7 @@ final class YamlReader {
         return mark.map(found -> found.getLine() + 1).orElse(0);
     }
 
-    /** The library's own goes as deep and as far as a file leads it. */
+    /** A composer with limits on nesting depth and node count; the library's composer has none. */
     private static final class BoundedComposer extends Composer {
         private final SourceLocation file;
         private int depth;

@@ -8,7 +8,10 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** A part of a YAML document, with the text as it was written. Asked for what it is not, it refuses with its place; nothing is an empty anything. */
+/**
+ * A node of a YAML document, with its source location and its scalars as they were written. An accessor for the wrong
+ * type throws an error with that location. A null node acts as an empty value of any type.
+ */
 record YamlValue(SourceLocation place, Content content, Merging merging) {
     static final YamlValue NOTHING = new YamlValue(SourceLocation.NONE, new Nothing(), Merging.USUAL);
 
@@ -16,14 +19,18 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
 
     record Nothing() implements Content {}
 
-    /** What is {@code bare} stands without quotes, so that YAML may see a number in it. */
+    /**
+     * A scalar.
+     *
+     * @param unquoted true if written without quotes, so that YAML may interpret it as a number
+     */
     record Text(String text, boolean bare) implements Content {}
 
     record Items(List<YamlValue> items) implements Content {}
 
     record Entries(Map<String, YamlValue> entries) implements Content {}
 
-    /** What becomes of the value that an earlier file has in this place. */
+    /** Determines what happens to the value that an earlier file has at the same key. */
     enum Merging {
         USUAL, RESET, OVERRIDE
     }
@@ -40,7 +47,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return NOTHING.as(entries);
     }
 
-    /** Something else in the same place. */
+    /** Returns a value with different content at the same location. */
     YamlValue as(Content other) {
         return new YamlValue(place, other, merging);
     }
@@ -57,7 +64,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return as(new Entries(entries));
     }
 
-    /** A number, or true or false. */
+    /** Returns an unquoted scalar, such as a number or boolean, at the same location. */
     YamlValue asBare(Object word) {
         return as(new Text(word.toString(), true));
     }
@@ -99,7 +106,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return text().isEmpty() ? otherwise : text();
     }
 
-    /** One text stands for a list of it. */
+    /** Returns the list items. A single scalar counts as a list with one item. */
     List<YamlValue> items() {
         return switch (content) {
             case Items list -> list.items();
@@ -122,7 +129,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         };
     }
 
-    /** What is directly in it. */
+    /** Returns the list items or mapping values; empty for a scalar or null. */
     Collection<YamlValue> parts() {
         return isMapping() ? entries().values() : isList() ? items() : List.of();
     }
@@ -136,7 +143,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return get(key).isGiven();
     }
 
-    /** What must be there. */
+    /** Returns the value of a key, and throws if it is missing or empty. */
     YamlValue required(String key) {
         YamlValue value = get(key);
         if (!value.isGiven() || (value.isText() && value.text().isEmpty())) {
@@ -155,7 +162,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return with(key, get(key).as(text));
     }
 
-    /** Unless the list or mapping is empty. */
+    /** Sets the key, or removes it if the value is null, an empty list or an empty mapping. */
     YamlValue withAny(String key, YamlValue value) {
         return value.isText() || !value.parts().isEmpty() ? with(key, value) : without(key);
     }
@@ -166,12 +173,15 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return as(entries);
     }
 
-    /** The long form of what may be written as the value of its main key alone. */
+    /**
+     * Returns this value if it is a mapping, otherwise a mapping with this value under the key. Expands short forms
+     * that consist of the main key's value alone.
+     */
     YamlValue orUnder(String key) {
         return isMapping() ? this : as(Map.of(key, this));
     }
 
-    /** Fails with the errors of all items. */
+    /** Transforms each item. Throws the errors of all items together. */
     YamlValue mapItems(UnaryOperator<YamlValue> change) {
         ErrorCollector errors = new ErrorCollector();
         List<YamlValue> items =
@@ -180,7 +190,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return as(items);
     }
 
-    /** Fails with the errors of all entries. */
+    /** Transforms each entry. Throws the errors of all entries together. */
     YamlValue mapEntries(BiFunction<String, YamlValue, YamlValue> change) {
         ErrorCollector errors = new ErrorCollector();
         Map<String, YamlValue> entries = new LinkedHashMap<>();
@@ -189,7 +199,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return as(entries);
     }
 
-    /** All texts, however deep; not the keys. */
+    /** Transforms all scalars recursively, except mapping keys. */
     YamlValue mapTexts(UnaryOperator<YamlValue> change) {
         return switch (content) {
             case Nothing _ -> this;
@@ -199,7 +209,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         };
     }
 
-    /** The entries that pass. */
+    /** Returns the mapping with only the entries whose values match. */
     YamlValue filter(Predicate<YamlValue> kept) {
         Map<String, YamlValue> entries = new LinkedHashMap<>(entries());
         entries.values().removeIf(kept.negate());
@@ -210,7 +220,7 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
         return place.fault(text);
     }
 
-    /** Shows the text, so it is not for what may hold a secret. */
+    /** Returns an error that quotes the value. Do not use it for values that may contain a secret. */
     ComposeException invalid(String expected) {
         return fault("invalid value " + InputQuoting.quoted(text()) + ": expected " + expected);
     }

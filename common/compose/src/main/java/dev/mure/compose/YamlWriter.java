@@ -16,12 +16,12 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.schema.CoreSchema;
 
-/** Writes values as YAML that readers of its versions 1.1 and 1.2 take alike. */
+/** Writes values as YAML that YAML 1.1 and 1.2 parsers interpret identically. */
 final class YamlWriter {
-    /** What some reader takes for a number, a time, a truth value or nothing. */
+    /** Matches strings that some parser would interpret as a number, timestamp, boolean or null. */
     private static final Pattern AMBIGUOUS = Pattern.compile(
             "(?i)|[-+.]?[0-9][-+0-9a-fotxz_.: ]*|[-+]?\\.(inf|nan)|y|n|yes|no|on|off|true|false|null|~|<<|=");
-    /** Line ends of other kinds, and what can't be seen, survive only as escapes. */
+    /** Matches unusual line breaks and invisible characters, which survive a round trip only when escaped. */
     private static final Pattern FRAGILE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}&&[^\\n\\t]]|\\A\\s");
     private static final DumpSettings SETTINGS = DumpSettings.builder().setSchema(new CoreSchema())
             .setIndicatorIndent(2).setIndentWithIndicator(true).setSplitLines(false).build();

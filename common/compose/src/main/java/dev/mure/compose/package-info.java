@@ -1,4 +1,7 @@
-/** Compose files: {@link dev.mure.compose.ComposeProject} reads them into the spec of a stack, {@link dev.mure.compose.ComposeWriter} writes one back. */
+/**
+ * Compose file support. {@link dev.mure.compose.ComposeProject} reads compose files into a stack spec, and
+ * {@link dev.mure.compose.ComposeWriter} writes a stack spec as a compose file.
+ */
 @NullMarked
 package dev.mure.compose;
 

@@ -5,9 +5,12 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import java.util.Locale;
 
-/** Sizes of memory as Docker writes them: {@code 512M}, {@code 1.5g}, {@code 64MiB}; each unit is 1024 times the one before. */
+/**
+ * Parses and formats memory sizes in Docker's notation: {@code 512M}, {@code 1.5g}, {@code 64MiB}. Units are powers of
+ * 1024.
+ */
 public final class ByteSize {
-    /** What is accepted, for error messages. */
+    /** Description of the accepted format, for error messages. */
     public static final String EXPECTED = "a size in bytes or with a unit such as 512M or 2G";
 
     private static final String UNITS = "bkmgtp";
@@ -16,9 +19,9 @@ public final class ByteSize {
     private ByteSize() {}
 
     /**
-     * Reads a number of bytes, 0 or more. A fraction of a byte is cut off.
+     * Parses a non-negative size in bytes. Fractions of a byte are truncated.
      *
-     * @throws IllegalArgumentException when the text is not one
+     * @throws IllegalArgumentException if the string is not a valid size
      */
     public static long parse(String text) {
         String lower = text.toLowerCase(Locale.ROOT);
@@ -38,7 +41,10 @@ public final class ByteSize {
         }
     }
 
-    /** With the largest unit in which it is 1 or more, and four digits: {@code 50MiB}, {@code 23.54GiB}. */
+    /**
+     * Formats a size with four significant digits, in the largest unit in which it is at least 1: {@code 50MiB},
+     * {@code 23.54GiB}.
+     */
     public static String print(long bytes) {
         long unit = 1;
         int position = 0;

@@ -5,9 +5,9 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The names of what a container's root may do. */
+/** Normalizes the names of Linux capabilities. */
 public final class Capabilities {
-    /** No capability: it stands for forgetting those named before. */
+    /** A pseudo-capability that clears the capabilities set earlier. */
     public static final String RESET = "RESET";
 
     private static final String ALL = "ALL";
@@ -15,7 +15,7 @@ public final class Capabilities {
 
     private Capabilities() {}
 
-    /** As specs have them, sorted: {@code net_admin} is {@code CAP_NET_ADMIN}. */
+    /** Returns the names in the form that specs use, sorted: {@code net_admin} becomes {@code CAP_NET_ADMIN}. */
     public static Set<String> named(List<String> given) {
         Set<String> names = new TreeSet<>();
         for (String text : given) {
@@ -25,7 +25,7 @@ public final class Capabilities {
         return names;
     }
 
-    /** Beside all, no other needs naming. */
+    /** Returns only {@code ALL} if it is among the names, otherwise the names unchanged. */
     public static List<String> shortest(Set<String> names) {
         return names.contains(ALL) ? List.of(ALL) : List.copyOf(names);
     }

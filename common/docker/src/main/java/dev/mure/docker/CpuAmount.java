@@ -2,9 +2,12 @@ package dev.mure.docker;
 
 import java.math.BigDecimal;
 
-/** Amounts of CPU time as Docker writes them: decimals of a CPU, {@code 0.5}, {@code 2}; stored as billionths. */
+/**
+ * Parses and formats CPU amounts in Docker's notation, a decimal number of CPUs such as {@code 0.5} or {@code 2}.
+ * Amounts are stored as nano-CPUs.
+ */
 public final class CpuAmount {
-    /** What is accepted, for error messages. */
+    /** Description of the accepted format, for error messages. */
     public static final String EXPECTED = "a number of CPUs such as 0.5 or 2";
 
     private static final int NANO_DIGITS = 9;
@@ -12,9 +15,9 @@ public final class CpuAmount {
     private CpuAmount() {}
 
     /**
-     * Reads a number of CPUs, 0 or more, as billionths of one.
+     * Parses a non-negative number of CPUs into nano-CPUs.
      *
-     * @throws IllegalArgumentException when the text is not one, or has more than nine decimals
+     * @throws IllegalArgumentException if the string is not such a number, or has more than nine decimal places
      */
     public static long parse(String text) {
         for (int i = 0; i < text.length(); i++) {
@@ -30,7 +33,7 @@ public final class CpuAmount {
         }
     }
 
-    /** Without decimals where there are none. */
+    /** Formats nano-CPUs as a number of CPUs, without trailing zeros. */
     public static String print(long nanoCpus) {
         return BigDecimal.valueOf(nanoCpus).movePointLeft(NANO_DIGITS).stripTrailingZeros().toPlainString();
     }

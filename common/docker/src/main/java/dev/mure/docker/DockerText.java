@@ -14,7 +14,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 
-/** The text that users see for values of the schema, as Docker writes it: words in lower case, ids, images, times. */
+/** Formats schema values for users the way Docker does: lower-case enum names, ids, images and timestamps. */
 public final class DockerText {
     private static final int SHORT_ID = 12;
 
@@ -134,17 +134,17 @@ public final class DockerText {
         };
     }
 
-    /** With a capital first letter, as tables show it. */
+    /** Capitalizes the first letter, as in tables. */
     public static String capital(String word) {
         return word.isEmpty() ? word : Character.toUpperCase(word.charAt(0)) + word.substring(1);
     }
 
-    /** The first twelve characters. */
+    /** Returns the first twelve characters of an id. */
     public static String shortId(String id) {
         return id.length() <= SHORT_ID ? id : id.substring(0, SHORT_ID);
     }
 
-    /** An image without its digest, if it has a tag. */
+    /** Returns the image reference without its digest. */
     public static String familiar(String image) {
         int at = image.indexOf('@');
         return at < 0 ? image : image.substring(0, at);
@@ -159,24 +159,24 @@ public final class DockerText {
                 .build();
     }
 
-    /** A number as Go prints it: without an exponent, and without decimals where there are none. */
+    /** Converts a number to the form that Go prints: without an exponent or trailing zeros. */
     public static BigDecimal decimal(float value) {
         BigDecimal decimal = new BigDecimal(Float.toString(value)).stripTrailingZeros();
         return decimal.scale() < 0 ? decimal.setScale(0) : decimal;
     }
 
-    /** How long before {@code now} something was. */
+    /** Returns the time elapsed between the timestamp and {@code now}. */
     public static Duration since(Timestamp time, Instant now) {
         return Duration.between(Instant.ofEpochSecond(time.getSeconds(), time.getNanos()), now);
     }
 
-    /** As Docker prints it for people: {@code 2026-11-23 02:07:10.5 +0000 utc}. */
+    /** Formats a timestamp in Docker's human-readable form: {@code 2026-11-23 02:07:10.5 +0000 utc}. */
     public static String utc(Timestamp time) {
         String text = of(time);
         return text.substring(0, text.length() - 1).replace('T', ' ') + " +0000 utc";
     }
 
-    /** As Go writes it in JSON: UTC, and as many decimals as are needed. */
+    /** Formats a timestamp as Go does in JSON: in UTC, with only as many decimal places as needed. */
     public static String of(Timestamp time) {
         String seconds = Instant.ofEpochSecond(time.getSeconds()).toString();
         if (time.getNanos() == 0) {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** How a service is reached, as Docker's JSON has it: once as it was asked for, once as it is. */
+/** Builds Docker's JSON for a service's endpoint: both the requested spec and the actual state. */
 public final class EndpointDocument {
     private EndpointDocument() {}
 
@@ -26,7 +26,7 @@ public final class EndpointDocument {
         return document;
     }
 
-    /** The addresses of a service by the ids of their networks, each with the length of the network's prefix. */
+    /** Returns a service's virtual IPs in CIDR notation, keyed by network id. */
     public static Map<String, String> virtualIps(String serviceId, List<NetworkView> networks) {
         Map<String, String> addresses = new TreeMap<>();
         for (NetworkView view : networks) {
@@ -39,7 +39,7 @@ public final class EndpointDocument {
         return addresses;
     }
 
-    /** As it was asked for. */
+    /** Returns the endpoint as requested: Docker's {@code EndpointSpec}. */
     public static TemplateObject wanted(ServiceSpec spec) {
         TemplateObject document = new TemplateObject().put("Mode", mode(spec));
         putUnlessEmpty(document, "Ports", ports(spec));
@@ -50,7 +50,7 @@ public final class EndpointDocument {
         return drain.isZero() ? document : document.put("DrainPeriod", drain.toNanos());
     }
 
-    /** Docker's word for what the service's name leads to. */
+    /** Returns Docker's name for the endpoint mode, which determines what the service name resolves to. */
     public static String mode(ServiceSpec spec) {
         return spec.getEndpoint().getMode() == EndpointSpec.Mode.DNSRR ? "dnsrr" : "vip";
     }

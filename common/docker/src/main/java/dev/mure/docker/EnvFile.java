@@ -3,15 +3,18 @@ package dev.mure.docker;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A file of variables as {@code docker run --env-file} reads it: values count as they are written, with quotes and all. */
+/** Parses an env file like {@code docker run --env-file}: values are taken verbatim, including any quotes. */
 public final class EnvFile {
-    /** What an entry is, for error messages. */
+    /** Description of a valid entry, for error messages. */
     public static final String EXPECTED = "KEY=VALUE or KEY";
 
-    /** A {@code KEY=VALUE} or {@code KEY}, and the number of its line. */
+    /** A {@code KEY=VALUE} or {@code KEY} entry and its line number. */
     public record Entry(int line, String text) {}
 
-    /** The message says what is expected, and has nothing of the line, which may be a secret. */
+    /**
+     * Thrown for an invalid line. The message describes the expected format and does not quote the line, which may
+     * contain a secret.
+     */
     public static final class InvalidLineException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -29,7 +32,7 @@ public final class EnvFile {
 
     private EnvFile() {}
 
-    /** Blank lines and those that begin with # are left out. */
+    /** Parses the entries, skipping blank lines and lines that start with #. */
     public static List<Entry> parse(String text) throws InvalidLineException {
         List<String> lines = text.lines().toList();
         List<Entry> entries = new ArrayList<>();
@@ -52,14 +55,17 @@ public final class EnvFile {
         return entries;
     }
 
-    /** Whether it begins with a key, which has no blanks. */
+    /** True if the string starts with a non-empty key that has no spaces or tabs. */
     public static boolean isEntry(String entry) {
         int equals = entry.indexOf('=');
         String key = equals < 0 ? entry : entry.substring(0, equals);
         return !key.isEmpty() && key.indexOf(' ') < 0 && key.indexOf('\t') < 0;
     }
 
-    /** Whether a value begins with a quote that a later line ends with. One that none ends is part of the value, like {@code 'tis}. */
+    /**
+     * True if the value opens a quote that is closed at the end of a later line. A quote that is never closed is part
+     * of the value, as in {@code 'tis}.
+     */
     private static boolean goesOnInNextLine(List<String> lines, int index) {
         String first = lines.get(index);
         int value = first.indexOf('=') + 1;

@@ -5,18 +5,18 @@ import dev.mure.v1.Event;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** An event as Docker's clients read it, and as templates know it: there the fields have other names. */
+/** Builds an event in Docker's JSON format. Some fields have different names in templates. */
 public final class EventDocument {
 
-    /** All events of managers have it. */
+    /** The scope of all events that managers emit. */
     public static final String SCOPE = "swarm";
 
-    /** Filters that name what events of their type are about, by the beginning of its id or name. */
+    /** Filters that select the events of one object type by a prefix of the object's id or name. */
     public static final List<String> SUBJECTS = List.of("service", "node", "secret", "config", "network");
-    /** All that events of managers are filtered by. */
+    /** All filters that apply to manager events. */
     public static final List<String> FILTERS =
             Stream.concat(Stream.of("type", "event", "scope", "label"), SUBJECTS.stream()).toList();
-    /** Further ones, about what only the engine of a node has. */
+    /** Additional filters, for objects that exist only in a node's engine. */
     public static final List<String> FILTERS_OF_ENGINES = List.of("container", "image", "volume", "plugin", "daemon");
 
     private static final long NANOS = 1_000_000_000L;

@@ -5,7 +5,7 @@ import dev.mure.v1.FileKind;
 import dev.mure.v1.FileView;
 import java.util.Base64;
 
-/** A secret or config as {@code inspect} shows it. */
+/** Builds the {@code inspect} output of a secret or config. */
 public final class FileDocument {
     private FileDocument() {}
 

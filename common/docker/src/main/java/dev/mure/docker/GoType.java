@@ -12,16 +12,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A type of Docker's API. Normalizes JSON as decoding and encoding it in Go does: keys get their proper case and order, unknown keys and empty
- * values go, and values of another type are refused. Equal values therefore have equal text.
+ * A type in Docker's API. Normalizes JSON the way a Go decode and encode round trip does: keys get their canonical case
+ * and order, unknown keys and empty values are dropped, and values of the wrong type are rejected. Equal values
+ * therefore serialize identically.
  *
- * @param zero the value that stands for an absent one
+ * @param zero Go's zero value, used in place of an absent value
  */
 record GoType(JsonElement zero, Decoder decoder) {
 
     static final GoType TEXT = new GoType(new JsonPrimitive(""),
             (json, path) -> new JsonPrimitive(JsonValues.text(json, path)));
-    /** A value of an enum. */
+    /** An enum value, normalized to lower case. */
     static final GoType WORD = new GoType(new JsonPrimitive(""),
             (json, path) -> new JsonPrimitive(JsonValues.text(json, path).toLowerCase(Locale.ROOT)));
     static final GoType BYTES = new GoType(new JsonPrimitive(""), GoType::base64);
@@ -35,7 +36,7 @@ record GoType(JsonElement zero, Decoder decoder) {
     static final GoType TEXTS = listOf(TEXT);
     static final GoType LABELS = new GoType(new JsonObject(), GoType::labels);
 
-    /** Normalizes a value that is not null. */
+    /** Normalizes a non-null value. */
     interface Decoder {
         JsonElement decode(JsonElement json, String path) throws InvalidFieldException;
     }
@@ -43,37 +44,37 @@ record GoType(JsonElement zero, Decoder decoder) {
     /** A field of a struct. */
     record Field(String name, GoType type, Presence presence, JsonElement ifAbsent) {}
 
-    /** When a field is written. */
+    /** Determines when a field is written. */
     enum Presence {
         UNLESS_EMPTY, IF_SET, ALWAYS
     }
 
-    /** A field that is left out when it is empty. */
+    /** Returns a field that is omitted when empty, like Go's {@code omitempty}. */
     static Field value(String name, GoType type) {
         return new Field(name, type, Presence.UNLESS_EMPTY, JsonNull.INSTANCE);
     }
 
-    /** A field that is written whenever it is set, even to nothing. */
+    /** Returns a field that is written whenever it is set, even to an empty value. */
     static Field pointer(String name, GoType type) {
         return new Field(name, type, Presence.IF_SET, JsonNull.INSTANCE);
     }
 
-    /** A field that is written as null when it is not set. */
+    /** Returns a field that is written as null when it is not set. */
     static Field nullable(String name, GoType type) {
         return new Field(name, type, Presence.ALWAYS, JsonNull.INSTANCE);
     }
 
-    /** A field that is written even when it is empty. */
+    /** Returns a field that is written even when it is empty. */
     static Field always(String name, GoType type) {
         return new Field(name, type, Presence.ALWAYS, type.zero);
     }
 
-    /** An enum that has a value even when none was sent. */
+    /** Returns an enum field with a default for when no value was sent. */
     static Field word(String name, String ifAbsent) {
         return new Field(name, WORD, Presence.ALWAYS, new JsonPrimitive(ifAbsent));
     }
 
-    /** A number whose absence does not mean 0. */
+    /** Returns an unsigned number field with an explicit default, because its absence does not mean 0. */
     static Field number(String name, long ifAbsent) {
         return new Field(name, UNSIGNED, Presence.ALWAYS, new JsonPrimitive(ifAbsent));
     }
@@ -135,7 +136,10 @@ record GoType(JsonElement zero, Decoder decoder) {
         return new JsonPrimitive(DockerText.decimal(ratio));
     }
 
-    /** One value that Go cannot decode would make the whole list of services unreadable for clients. */
+    /**
+     * Validates and normalizes Base64. A single value that Go cannot decode would make the whole service list
+     * unreadable for clients.
+     */
     private static JsonElement base64(JsonElement json, String path) throws InvalidFieldException {
         try {
             return new JsonPrimitive(

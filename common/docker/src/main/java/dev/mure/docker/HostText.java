@@ -1,18 +1,21 @@
 package dev.mure.docker;
 
-/** Names with addresses for {@code /etc/hosts}. Users write {@code NAME:IP}, and the file has {@code IP NAME}. */
+/**
+ * Parses and formats extra {@code /etc/hosts} entries. Users write {@code NAME:IP}, whereas the file has
+ * {@code IP NAME}.
+ */
 public final class HostText {
     private static final String EXPECTED = "NAME:IP, for example db:10.0.0.5";
 
     private HostText() {}
 
-    /** As users write a line of the file. */
+    /** Converts a line of the hosts file to the user's notation. */
     public static String print(String line) {
         int blank = line.indexOf(' ');
         return line.substring(blank + 1) + ':' + line.substring(0, Math.max(0, blank));
     }
 
-    /** The line of the file. */
+    /** Converts the user's notation to a line of the hosts file. */
     public static String parse(String host) {
         if (host.indexOf(' ') >= 0) {
             throw new InvalidTextException(EXPECTED);
@@ -20,7 +23,7 @@ public final class HostText {
         return parseWithAliases(host);
     }
 
-    /** The same where several names may stand before the address: {@code db db.example:10.0.0.5}. */
+    /** Like {@link #parse}, but allows several names before the address: {@code db db.example:10.0.0.5}. */
     public static String parseWithAliases(String host) {
         int end = host.indexOf('=') > 0 ? host.indexOf('=') : host.indexOf(':');
         String address = end < 0 ? "" : host.substring(end + 1).replaceAll("^\\[(.*)]$", "$1");

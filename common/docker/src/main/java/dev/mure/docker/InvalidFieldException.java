@@ -1,6 +1,6 @@
 package dev.mure.docker;
 
-/** A field of JSON that can't be read. The message is one line that says which, and what belongs there. */
+/** Thrown when a JSON field has an invalid value. The one-line message names the field and the expected value. */
 public final class InvalidFieldException extends Exception {
 
     private static final long serialVersionUID = 1;

@@ -1,6 +1,9 @@
 package dev.mure.docker;
 
-/** A text that is not of the form asked for. The message says what is expected; who catches it knows where the text stood. */
+/**
+ * Thrown when a string does not have the required format. The message describes the expected format; the caller adds
+ * where the string came from.
+ */
 public final class InvalidTextException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
@@ -8,7 +11,7 @@ public final class InvalidTextException extends IllegalArgumentException {
         super(expected);
     }
 
-    /** Goes on after the word "expected". */
+    /** Returns the expected format, phrased to follow the word "expected". */
     public String expected() {
         return String.valueOf(getMessage());
     }

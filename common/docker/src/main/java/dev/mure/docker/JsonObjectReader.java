@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** An object as clients of Docker's write it: keys in any case, and what is not there is nothing. */
+/** Reads a JSON object sent by a Docker client. Keys are case-insensitive, and a missing key yields the zero value. */
 public record JsonObjectReader(JsonObject json) {
 
     JsonElement get(String name) {
@@ -21,7 +21,7 @@ public record JsonObjectReader(JsonObject json) {
                 .orElse(JsonNull.INSTANCE);
     }
 
-    /** Whether there is anything but null. */
+    /** True if the key is present and not null. */
     public boolean has(String name) {
         return !get(name).isJsonNull();
     }
@@ -34,7 +34,7 @@ public record JsonObjectReader(JsonObject json) {
         return has(name) && JsonValues.truth(get(name), name);
     }
 
-    /** From 0 up. */
+    /** Returns a non-negative integer; 0 if the key is absent. */
     public long number(String name) throws InvalidFieldException {
         return has(name) ? JsonValues.number(get(name), name, 0, Long.MAX_VALUE) : 0;
     }
@@ -51,7 +51,7 @@ public record JsonObjectReader(JsonObject json) {
         return objects;
     }
 
-    /** Sorted by key. */
+    /** Returns the labels, sorted by key. */
     public List<Label> labels(String name) throws InvalidFieldException {
         return JsonValues.labels(get(name), name);
     }

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What JSON may have where a value is expected: null is nothing, as for Go. */
+/** Type-checked accessors for JSON values. As in Go, null counts as an empty object or array. */
 final class JsonValues {
     private JsonValues() {}
 
@@ -51,7 +51,7 @@ final class JsonValues {
                 return number;
             }
         } catch (ArithmeticException e) {
-            // As any other that does not fit.
+            // Reported below like any other out-of-range number.
         }
         throw new InvalidFieldException(path, "a whole number from " + least + " to " + most);
     }
@@ -70,7 +70,7 @@ final class JsonValues {
         throw new InvalidFieldException(path, "true or false");
     }
 
-    /** Sorted by key. */
+    /** Returns the labels, sorted by key. */
     static List<Label> labels(JsonElement json, String path) throws InvalidFieldException {
         List<Label> labels = new ArrayList<>();
         for (Map.Entry<String, JsonElement> label : new TreeMap<>(object(json, path).asMap()).entrySet()) {

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Keys with values: a list in the schema, an object in JSON. */
+/** Converts labels from the schema's list to a map for a JSON object. */
 final class LabelJson {
     private LabelJson() {}
 

@@ -3,7 +3,7 @@ package dev.mure.docker;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the name that somebody who mistyped may have meant. */
+/** Finds the closest match for a mistyped name. */
 public final class NameSuggestion {
     private static final int MAX_DISTANCE = 2;
 
@@ -22,7 +22,7 @@ public final class NameSuggestion {
         return nearest;
     }
 
-    /** Characters to insert, remove or replace (Levenshtein). */
+    /** Returns the Levenshtein distance. */
     private static int distance(String left, String right) {
         int[] previous = new int[right.length() + 1];
         for (int j = 0; j <= right.length(); j++) {

@@ -16,19 +16,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A network as {@code inspect} shows it: Docker's JSON of one that reaches all nodes. */
+/** Builds the {@code inspect} output of a network, in Docker's JSON format for overlay networks. */
 public final class NetworkDocument {
     public static final String DRIVER = OverlayDescription.DRIVER;
     public static final String SCOPE = OverlayDescription.SCOPE;
 
     private NetworkDocument() {}
 
-    /** @param services whether they are in it */
+    /**
+     * @param services true to include the attached services
+     */
     public static TemplateObject of(NetworkView view, boolean services) {
         return of(view, services, view.getNetwork().getNetwork().getSentAddressing());
     }
 
-    /** Without the address settings that a client of Docker's sent and that have no effect. */
+    /** Builds the document without the address settings that a Docker client sent but that have no effect. */
     public static TemplateObject inEffect(NetworkView view, boolean services) {
         return of(view, services, SentAddressing.getDefaultInstance());
     }

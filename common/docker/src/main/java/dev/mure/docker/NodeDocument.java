@@ -11,7 +11,7 @@ import dev.mure.v1.NodeView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A node as {@code inspect} shows it: the tree of Docker's JSON, with what Mure knows of it. */
+/** Builds the {@code inspect} output of a node: Docker's JSON structure, extended with Mure's own fields. */
 public final class NodeDocument {
     private NodeDocument() {}
 
@@ -47,7 +47,10 @@ public final class NodeDocument {
         return document;
     }
 
-    /** What it is to be: after a promotion it takes a moment until it is listed with the managers. */
+    /**
+     * True if the node's desired role is manager. After a promotion it takes a moment until the node is listed as a
+     * manager.
+     */
     public static boolean isManager(Node node) {
         return node.hasManager() || node.getEnrolment().getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER;
     }
@@ -103,7 +106,7 @@ public final class NodeDocument {
         return document;
     }
 
-    /** Fields of services that the runtime can't do or passes over. */
+    /** Adds a list of service fields that the runtime does not support or ignores. */
     private static void putUnlessEmpty(TemplateObject document, String key, List<String> fields) {
         if (fields.isEmpty()) {
             document.leaveOut(key, null);
@@ -123,7 +126,10 @@ public final class NodeDocument {
         return document;
     }
 
-    /** Its part in the networks of services: a number, from which its addresses follow, or why it has none. */
+    /**
+     * Returns the node's mesh membership: the number from which its addresses are derived, or the reason why it has
+     * none.
+     */
     private static TemplateObject networks(Node node) {
         TemplateObject document = new TemplateObject().put("MeshNumber", node.getMeshNumber());
         NetworkMembership membership = node.getDescription().getNetworks();
@@ -131,7 +137,7 @@ public final class NodeDocument {
         return trouble.isEmpty() ? document.leaveOut("Trouble", "") : document.put("Trouble", trouble);
     }
 
-    /** Which route of the machine cuts its tasks off; empty if none does. */
+    /** Describes the host route that cuts the node's tasks off from other nodes; empty if there is none. */
     public static String detour(NetworkMembership membership) {
         return membership.getRangesList()
                 .stream()

@@ -10,18 +10,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A published port of a service, whichever way. Users have one list of them, as with Docker; a spec has two, since only what is opened on a
- * task's own node makes another task of it.
+ * A published port of a service, in either publish mode. As in Docker, users see a single list. A spec has two lists,
+ * because only changing a host-mode port changes the task spec.
  *
- * @param everywhere on every node, which is Docker's mode {@code ingress}; else on the task's, mode {@code host}
- * @param published 0 for any
+ * @param ingress true if published on every node (Docker's mode {@code ingress}); false if only on the task's node
+ *     (mode {@code host})
+ * @param published the published port; 0 for any
  * @param onlyAt as in {@link IngressPort}
  * @param clientAddressKept as in {@link IngressPort}
  */
 public record PortEntry(boolean everywhere, PortConfig.Protocol protocol, int target, int published, String onlyAt,
         boolean clientAddressKept) {
 
-    /** All of a spec. */
+    /** Returns all ports of a spec. */
     public static List<PortEntry> of(ServiceSpecOrBuilder spec) {
         List<PortEntry> ports = new ArrayList<>();
         for (IngressPort port : spec.getEndpoint().getPortsList()) {
@@ -35,7 +36,7 @@ public record PortEntry(boolean everywhere, PortConfig.Protocol protocol, int ta
         return ports;
     }
 
-    /** Makes them the ports of a spec. */
+    /** Replaces the ports of a spec. */
     public static void write(ServiceSpec.Builder spec, List<PortEntry> ports) {
         spec.getTaskBuilder().clearPorts();
         EndpointSpec.Builder endpoint = spec.getEndpoint().toBuilder().clearPorts();
@@ -51,17 +52,17 @@ public record PortEntry(boolean everywhere, PortConfig.Protocol protocol, int ta
         }
     }
 
-    /** The same port, opened there. */
+    /** Returns the same port with the given publish mode. */
     public PortEntry withMode(boolean onEveryNode) {
         return new PortEntry(onEveryNode, protocol, target, published, onlyAt, clientAddressKept);
     }
 
-    /** Docker's word for where it is open. */
+    /** Returns Docker's name for the publish mode. */
     public String mode() {
         return everywhere ? "ingress" : "host";
     }
 
-    /** As Docker's JSON has it. */
+    /** Returns the port in Docker's JSON format. */
     TemplateObject document() {
         return everywhere ? SpecDocument.of(onEveryNode()).put("PublishMode", mode()) : SpecDocument.of(onTaskNodes());
     }

@@ -4,7 +4,7 @@ import dev.mure.v1.PortConfig;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Published ports as people write them: Docker's short form {@code 8080:80} and its long one, with what Docker does not have. */
+/** Parses published ports in Docker's short form {@code 8080:80} and its long form, including Mure's extensions. */
 public final class PortText {
     private static final int MAX_PORT = 65_535;
     private static final String EXPECTED = "8080:80, 127.0.0.1:8080:80 or target=80,published=8080 with any of"
@@ -13,12 +13,12 @@ public final class PortText {
 
     private PortText() {}
 
-    /** Reads either form. The short one may mean several ports: {@code 8000-8002:8000-8002}. */
+    /** Parses either form. The short form may denote several ports: {@code 8000-8002:8000-8002}. */
     public static List<PortEntry> parse(String text) {
         return text.indexOf('=') < 0 ? shortForm(text) : List.of(longForm(text));
     }
 
-    /** {@code [WHERE:][PUBLISHED:]TARGET[/PROTOCOL]}; an IPv6 address has brackets. */
+    /** Parses {@code [ADDRESS:][PUBLISHED:]TARGET[/PROTOCOL]}; an IPv6 address is enclosed in brackets. */
     private static List<PortEntry> shortForm(String text) {
         int slash = text.indexOf('/');
         PortConfig.Protocol protocol = slash < 0
@@ -79,7 +79,7 @@ public final class PortText {
         return new PortEntry(everywhere, protocol, target, published, onlyAt, clientAddressKept);
     }
 
-    /** Whether it is the first of two words. */
+    /** Returns true for {@code trueValue} and false for {@code falseValue}; rejects any other value. */
     private static boolean choice(String value, String yes, String no) {
         if (!value.equals(yes) && !value.equals(no)) {
             throw new InvalidTextException(EXPECTED);
@@ -87,7 +87,7 @@ public final class PortText {
         return value.equals(yes);
     }
 
-    /** First and last. */
+    /** Returns the first and last port of a range. */
     private static int[] range(String range) {
         int dash = range.indexOf('-');
         int first = number(dash < 0 ? range : range.substring(0, dash), EXPECTED);

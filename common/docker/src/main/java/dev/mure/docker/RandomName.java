@@ -2,7 +2,7 @@ package dev.mure.docker;
 
 import java.util.random.RandomGenerator;
 
-/** A name for a service that was given none: an adjective and an animal, valid as a DNS component. */
+/** Generates a name for an unnamed service: an adjective, an animal and a number, valid as a DNS label. */
 public final class RandomName {
     private static final String[] ADJECTIVES =
             {"amber", "bold", "brave", "bright", "calm", "clever", "cosy", "crisp", "eager", "fair",

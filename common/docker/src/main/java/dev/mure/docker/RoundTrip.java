@@ -16,8 +16,9 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Specs on their way to clients of Docker's and back. Those read a whole spec, change something and send all of it, without the fields that
- * they don't know. So what Docker can't say keeps its stored value, and so does what came back as it was shown.
+ * Preserves specs across a Docker client's read-modify-write cycle. Such a client reads the whole spec, changes it, and
+ * sends all of it back without the fields that it does not support. Fields that Docker cannot express therefore keep
+ * their stored value, as do fields that come back unchanged.
  */
 public final class RoundTrip {
 
@@ -27,9 +28,9 @@ public final class RoundTrip {
     private RoundTrip() {}
 
     /**
-     * A stored spec as far as Docker can say it.
+     * Returns a stored spec reduced to what Docker can express.
      *
-     * @param slots how many the service has, which tells what percentages mean at present
+     * @param slots the service's current number of slots, used to convert percentages to counts
      */
     public static ServiceSpec shown(ServiceSpec stored, int slots) {
         ServiceSpec.Builder shown = stored.toBuilder();
@@ -46,7 +47,7 @@ public final class RoundTrip {
             }
         }
         if (message instanceof SecretReference.Builder secret && !secret.hasFile()) {
-            // One that is a variable only; clients take a secret without a file for a mistake.
+            // The secret is only exposed as a variable, but clients treat a secret without a file as an error.
             secret.setFile(
                     FileTarget.newBuilder().setName(secret.getSecretName()).setUid("0").setGid("0").setMode(READABLE));
         }
@@ -72,9 +73,9 @@ public final class RoundTrip {
     }
 
     /**
-     * The spec that a client means by what it sent.
+     * Returns the spec that the client intends, with the stored values restored.
      *
-     * @param shown what {@link #shown} made of the stored one
+     * @param shown the result of {@link #toDocker} for the stored spec
      */
     public static ServiceSpec returned(ServiceSpec stored, ServiceSpec shown, ServiceSpec sent) {
         ServiceSpec.Builder meant = sent.toBuilder();
@@ -107,7 +108,7 @@ public final class RoundTrip {
         if (isThere) {
             sent.setField(field, part.build());
         } else {
-            // Clients send objects with nothing in them.
+            // Clients send empty objects.
             sent.clearField(field);
         }
     }
@@ -120,7 +121,7 @@ public final class RoundTrip {
         }
     }
 
-    /** Each element that was there before keeps what its client does not know of. */
+    /** Restores, for each element that existed before, the fields that the client does not support. */
     private static void restoreElements(Message.Builder sent, MessageOrBuilder stored, MessageOrBuilder shown,
             FieldDescriptor field) {
         if (sent.getField(field).equals(shown.getField(field))) {
@@ -143,7 +144,7 @@ public final class RoundTrip {
         }
     }
 
-    /** A port whose number Mure chose comes back without it. */
+    /** True if both are the same element. A port whose number Mure assigned comes back without that number. */
     private static boolean isSame(Object sent, Object shown) {
         if (sent instanceof IngressPort port && port.getPublishedPort() == 0 && shown instanceof IngressPort stored) {
             return port.getProtocol() == stored.getProtocol() && port.getTargetPort() == stored.getTargetPort();
@@ -151,7 +152,7 @@ public final class RoundTrip {
         return key(sent).equals(key(shown));
     }
 
-    /** By what an element stays the same for users though something in it is changed. */
+    /** Returns the identity of an element, which stays the same when its other fields change. */
     private static Object key(Object element) {
         return switch (element) {
             case IngressPort port -> List.of(port.getProtocol(), port.getPublishedPort());

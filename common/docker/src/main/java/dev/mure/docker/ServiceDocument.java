@@ -10,7 +10,7 @@ import dev.mure.v1.ServiceView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A service as {@code inspect} shows it: the tree of Docker's JSON, with what Mure knows of it. */
+/** Builds the {@code inspect} output of a service: Docker's JSON structure, extended with Mure's own fields. */
 public final class ServiceDocument {
     private ServiceDocument() {}
 
@@ -33,7 +33,7 @@ public final class ServiceDocument {
         return document;
     }
 
-    /** What it is to be. */
+    /** Returns the service's spec in Docker's JSON format. */
     public static TemplateObject spec(ServiceSpec spec) {
         TemplateObject document = SpecDocument.of(spec);
         document.object("TaskTemplate").put("Runtime", "container");
@@ -53,7 +53,7 @@ public final class ServiceDocument {
         return document;
     }
 
-    /** What Docker does not know of a rollout. */
+    /** Returns the rollout details that Docker has no equivalent for. */
     private static TemplateObject rollout(Rollout rollout) {
         TemplateObject document = new TemplateObject();
         document.put("FromRevision", rollout.getFromRevision());

@@ -19,8 +19,8 @@ import static dev.mure.docker.GoType.value;
 import static dev.mure.docker.GoType.word;
 
 /**
- * The fields of a service's spec that a swarm stores and returns, including those without effect in Mure. Nothing else of a request is kept: some
- * libraries put the registry login into the same body.
+ * Defines the fields of a service spec that Swarm stores and returns, including those that have no effect in Mure.
+ * Nothing else from a request is stored, because some client libraries put the registry credentials in the same body.
  */
 final class ServiceTypes {
 

@@ -3,9 +3,12 @@ package dev.mure.docker;
 import dev.mure.v1.Share;
 import java.util.List;
 
-/** Numbers of slots as users write them: {@code 3}, or by the service's size {@code 25%}. */
+/**
+ * Parses and formats a number of slots: an absolute count such as {@code 3}, or a percentage of the service's size such
+ * as {@code 25%}.
+ */
 public final class ShareText {
-    /** What is accepted, for error messages. */
+    /** Description of the accepted format, for error messages. */
     public static final String EXPECTED = "a whole number or a percentage such as 25%";
 
     private static final int WHOLE = 100;
@@ -13,9 +16,9 @@ public final class ShareText {
     private ShareText() {}
 
     /**
-     * Reads a number, 0 or more, or a percentage from 0% to 100%.
+     * Parses a non-negative count, or a percentage from 0% to 100%.
      *
-     * @throws IllegalArgumentException when the text is neither
+     * @throws IllegalArgumentException if the string is neither
      */
     public static Share parse(String text) {
         boolean percent = text.endsWith("%");
@@ -33,19 +36,19 @@ public final class ShareText {
         return Share.newBuilder().setPercent(value).build();
     }
 
-    /** Whether it is nothing, whatever the service's size. */
+    /** True if the share is zero for any service size. */
     public static boolean isZero(Share share) {
         return share.getCount() == 0 && share.getPercent() == 0;
     }
 
-    /** As it is read; {@code 0} for one that is not set. */
+    /** Formats a share as {@link #parse} accepts it; {@code 0} if it is not set. */
     public static String print(Share share) {
         return share.getKindCase() == Share.KindCase.PERCENT
                 ? share.getPercent() + "%"
                 : Integer.toString(share.getCount());
     }
 
-    /** With commas between. */
+    /** Formats shares as a comma-separated list. */
     public static String print(List<Share> shares) {
         StringBuilder text = new StringBuilder();
         for (Share share : shares) {

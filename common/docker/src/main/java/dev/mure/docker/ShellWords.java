@@ -3,16 +3,22 @@ package dev.mure.docker;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Splits a text into a command's words as a shell does: blanks separate, quotes and backslashes keep together. */
+/**
+ * Splits a command line into arguments like a shell: whitespace separates them, unless it is quoted or escaped with a
+ * backslash.
+ */
 public final class ShellWords {
     private ShellWords() {}
 
-    /** The words; none for a blank text. */
+    /** Returns the arguments; empty for a blank string. */
     public static List<String> split(String text) {
         return split(text, false);
     }
 
-    /** As Docker splits commands of compose files: a word that begins with # begins a comment, and no backslash stays in double quotes. */
+    /**
+     * Splits the way Docker does for commands in compose files: an argument that starts with # begins a comment, and
+     * inside double quotes a backslash escapes any character.
+     */
     public static List<String> splitAsInComposeFiles(String text) {
         return split(text, true);
     }

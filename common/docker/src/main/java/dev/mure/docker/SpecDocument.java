@@ -15,7 +15,10 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Parts of a spec as Docker's JSON has them. Names, order and what is left out when it is empty stand in the schema. */
+/**
+ * Converts spec messages to Docker's JSON structure. The schema defines the field names, their order, and which fields
+ * are omitted when empty.
+ */
 public final class SpecDocument {
     private static final String ELSEWHERE = "-";
 
@@ -49,7 +52,7 @@ public final class SpecDocument {
         }
     }
 
-    /** {@code "Mode": {"Replicated": {"Replicas": 3}}}. */
+    /** Converts a oneof, for example to {@code "Mode": {"Replicated": {"Replicas": 3}}}. */
     private static TemplateObject choice(Message part, OneofDescriptor choice) {
         TemplateObject document = new TemplateObject();
         for (FieldDescriptor field : choice.getFields()) {
@@ -63,13 +66,16 @@ public final class SpecDocument {
         return document;
     }
 
-    /** {@code stop_signal} is {@code StopSignal}, unless the schema says another name. */
+    /**
+     * Returns Docker's name for a field: {@code stop_signal} becomes {@code StopSignal}, unless the schema specifies
+     * another name.
+     */
     static String name(FieldDescriptor field) {
         String given = field.getOptions().getExtension(DockerOptions.dockerName);
         return given.isEmpty() ? DockerText.capital(field.getJsonName()) : given;
     }
 
-    /** Whether there is nothing in it, which may be said or not: a delay of 0 s is none. */
+    /** True if the field is empty, whether or not it was set explicitly: a delay of 0 s counts as empty. */
     private static boolean isEmpty(Message part, FieldDescriptor field) {
         if (field.isRepeated()) {
             return part.getRepeatedFieldCount(field) == 0;
@@ -94,7 +100,7 @@ public final class SpecDocument {
         return values;
     }
 
-    /** What JSON has as an object with whatever keys there are. */
+    /** True if the field is a list of labels, which JSON represents as an object with arbitrary keys. */
     public static boolean isLabels(FieldDescriptor field) {
         return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
                 && field.getMessageType().equals(Label.getDescriptor());
@@ -111,13 +117,16 @@ public final class SpecDocument {
         };
     }
 
-    /** In a spec that is complete, as managers give it, no choice is left open; else it is the first. */
+    /**
+     * Returns Docker's name for an enum value. The unspecified value maps to the first real one; it does not occur in
+     * the complete specs that managers return.
+     */
     public static String word(EnumValueDescriptor constant) {
         EnumValueDescriptor chosen = constant.getNumber() == 0 ? constant.getType().getValue(1) : constant;
         return chosen.getName().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** A number, as Docker has it, or a text such as {@code 25%}. */
+    /** Converts a share to a number, as in Docker, or to a string such as {@code 25%}. */
     private static Object share(Share share) {
         return share.getKindCase() == Share.KindCase.PERCENT
                 ? ShareText.print(share)

@@ -26,10 +26,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A service's spec as a swarm returns it. Immutable.
+ * A service spec in the JSON form that Swarm returns. Immutable.
  *
- * <p>Mure stores specs complete and sorted, while a swarm returns what was sent. The difference is kept as {@link SentField}s. Each holds only while
- * the stored spec is unchanged at its path, so whoever changes a service later, by whatever route, need not know about them.
+ * <p>Mure stores specs with defaults filled in and lists sorted, whereas Swarm returns them as they were sent. The
+ * differences are stored as {@link SentField}s. Each one applies only while the stored value at its path is unchanged,
+ * so later writers of the service, through any API, need not be aware of them.
  */
 public final class SpecJson {
 
@@ -38,7 +39,7 @@ public final class SpecJson {
     private static final String NETWORKS = "Networks";
     private static final List<String> IMAGE = List.of(TASK, CONTAINER, "Image");
     private static final List<String> RESOURCES = List.of(TASK, "Resources");
-    /** A swarm completes these when it stores a spec. */
+    /** Swarm fills in these fields when it stores a spec. */
     private static final Set<List<String>> ALWAYS_COMPLETE = Set.of(List.of("Name"), List.of("Mode"));
     /** The fields that {@code insertDefaults} fills in, parents first. */
     private static final List<List<String>> DEFAULTS = List.of(
@@ -53,10 +54,10 @@ public final class SpecJson {
         this.json = json;
     }
 
-    /** The spec in a request's body. */
+    /** Parses the spec in a request body. */
     public static SpecJson sent(JsonObject body) throws InvalidFieldException {
         JsonObject json = ServiceTypes.SPEC.normalize(body, "").getAsJsonObject();
-        // Old clients have the networks beside the task template.
+        // Old clients send the networks next to the task template instead of inside it.
         JsonElement networks = ServiceTypes.NETWORKS.normalize(new JsonObjectReader(body).get(NETWORKS), NETWORKS);
         if (!json.getAsJsonObject(TASK).has(NETWORKS)) {
             json.getAsJsonObject(TASK).add(NETWORKS, networks);
@@ -65,7 +66,7 @@ public final class SpecJson {
     }
 
     /**
-     * A spec of Mure's with everything that Docker can express of it.
+     * Converts a Mure spec, with every field that Docker can express.
      *
      * @param slots as for {@link RoundTrip#shown}
      */
@@ -82,19 +83,19 @@ public final class SpecJson {
         }
     }
 
-    /** Whether a field belongs to the task template, and so to a revision. */
+    /** True if the field belongs to the task template, and therefore to a revision. */
     public static boolean isOfTask(SentField field) {
         return field.getPathList().indexOf(TASK) == 0;
     }
 
-    /** Whether a field is the image, which clients send with its digest. */
+    /** True if the field is the image, which clients send with its digest. */
     public static boolean isImage(SentField field) {
         return field.getPathList().equals(IMAGE);
     }
 
     /**
-     * The sent image as a field, even if it is this spec's. An image without a field is shown with its digest, and a client that sent a bare
-     * tag must get it back.
+     * Returns the sent image as a field, even if it equals this spec's image. An image without such a field is shown
+     * with its digest, but a client that sent a bare tag must get that tag back.
      */
     public SentField imageOf(SpecJson sent) {
         return SentField.newBuilder()
@@ -104,7 +105,10 @@ public final class SpecJson {
                 .build();
     }
 
-    /** This spec as it was sent. An image that no client of Docker's wrote gets the digest to which it is pinned, if there is one. */
+    /**
+     * Returns this spec as it was sent. An image that was not set by a Docker client gets its pinned digest appended,
+     * if it has one.
+     */
     public SpecJson with(List<SentField> fields, String imageDigest) {
         SpecJson sent = with(fields);
         JsonElement image = at(json, IMAGE);
@@ -117,7 +121,7 @@ public final class SpecJson {
         return new SpecJson(pinned);
     }
 
-    /** The fields with which {@link #with} turns this spec into the sent one. */
+    /** Returns the fields with which {@link #withSentFields} turns this spec into the sent one. */
     public List<SentField> differencesOf(SpecJson sent) {
         List<SentField> fields = new ArrayList<>();
         compare(List.of(), json, sent.json, fields);
@@ -147,8 +151,8 @@ public final class SpecJson {
     }
 
     /**
-     * This spec as it was sent, except where it has changed since. Fields that this build cannot read, as from a newer one, leave the spec as it is
-     * stored.
+     * Returns this spec as it was sent, except for the values that have changed since. If this release cannot read the
+     * fields, for example because a newer one wrote them, returns the stored spec unchanged.
      */
     public SpecJson with(List<SentField> fields) {
         if (fields.isEmpty()) {
@@ -168,7 +172,7 @@ public final class SpecJson {
         }
     }
 
-    /** This spec with the defaults of Docker's {@code insertDefaults}, taken from the complete one. */
+    /** Returns this spec with the defaults that Docker's {@code insertDefaults} adds, copied from the complete spec. */
     public SpecJson withDefaultsOf(SpecJson complete) {
         JsonObject filled = json.deepCopy();
         for (List<String> path : DEFAULTS) {
@@ -179,7 +183,7 @@ public final class SpecJson {
         return normalized(filled);
     }
 
-    /** This spec with other targets for its networks, and without the networks that have none. */
+    /** Returns this spec with its network targets mapped, dropping the networks that map to nothing. */
     public SpecJson withNetworks(Function<String, Optional<String>> targets) {
         JsonObject changed = json.deepCopy();
         JsonArray kept = new JsonArray();
@@ -197,7 +201,7 @@ public final class SpecJson {
     }
 
     /**
-     * The ports with their names and in their order, and with the numbers that were chosen for them.
+     * Returns the ports with their sent names and order, and with their assigned numbers.
      *
      * @param stored the stored ingress ports, which are in the same order
      */
@@ -218,7 +222,7 @@ public final class SpecJson {
         return published;
     }
 
-    /** The spec as a tree for {@link JsonTreeWriter}. */
+    /** Returns the spec as a tree for {@link JsonTreeWriter}. */
     public Map<String, @Nullable Object> tree() {
         return JsonValues.tree(json);
     }

@@ -25,14 +25,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reads specs as clients of Docker's write them, by the same names as {@link SpecDocument}: keys in any case, null for nothing, durations in
- * nanoseconds.
+ * Parses specs sent by Docker clients, using the same field names as {@link SpecDocument}. Keys are case-insensitive,
+ * null means absent, and durations are in nanoseconds.
  */
 public final class SpecReader {
 
-    /** Clients fill them in by themselves, and nothing follows from it here. */
+    /** Fields that clients fill in automatically and that have no effect in Mure. */
     private static final Set<String> WITHOUT_EFFECT = Set.of("platforms", "runtime", "consistency");
-    /** What only Windows has. */
+    /** Fields that apply only to Windows containers. */
     private static final Set<String> FOREIGN = Set.of("isolation", "credentialspec");
     private static final long MAX_UNSIGNED_INT = (1L << Integer.SIZE) - 1;
 
@@ -41,13 +41,14 @@ public final class SpecReader {
     private SpecReader() {}
 
     /**
-     * What was read.
+     * The result of parsing.
      *
-     * @param unknown fields with something in them that the schema has no place for, for example {@code TaskTemplate.ContainerSpec.Privileges}
+     * @param unknown the non-empty fields that have no equivalent in the schema, for example
+     *     {@code TaskTemplate.ContainerSpec.Privileges}
      */
     public record Read(ServiceSpec spec, List<String> unknown) {}
 
-    /** Reads the spec of a service. */
+    /** Parses a service spec. */
     public static Read service(JsonObject json) throws InvalidFieldException {
         SpecReader reader = new SpecReader();
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
@@ -57,7 +58,7 @@ public final class SpecReader {
         for (Map.Entry<String, JsonElement> entry : json.entrySet()) {
             switch (entry.getKey().toLowerCase(Locale.ROOT)) {
                 case "endpointspec" -> endpoint = JsonValues.object(entry.getValue(), "EndpointSpec");
-                // Where old clients have what belongs to the tasks.
+                // Old clients send the tasks' networks at the top level.
                 case "networks" -> oldPlace.add("Networks", entry.getValue());
                 default -> rest.add(entry.getKey(), entry.getValue());
             }
@@ -73,7 +74,10 @@ public final class SpecReader {
         return new Read(spec.build(), List.copyOf(reader.unknown));
     }
 
-    /** Clients send a bare name for {@code --env NAME} or {@code - NAME} when their shell has no such variable. */
+    /**
+     * Drops variables without a value. Clients send a bare name for {@code --env NAME} or {@code - NAME} when the
+     * variable is not set in their shell.
+     */
     private static void leaveOutUnsetVariables(ServiceSpec.Builder spec) {
         List<String> variables = spec.getTask().getContainer().getEnvList();
         if (!variables.isEmpty()) {
@@ -82,7 +86,7 @@ public final class SpecReader {
         }
     }
 
-    /** Its ports stand in two places of the schema. */
+    /** Reads the endpoint spec. Its ports go to two places in the schema, depending on their publish mode. */
     private void endpoint(ServiceSpec.Builder spec, JsonObject json) throws InvalidFieldException {
         List<PortEntry> ports = new ArrayList<>();
         JsonObject rest = new JsonObject();
@@ -152,11 +156,11 @@ public final class SpecReader {
         }
     }
 
-    /** {@code "Mode": {"Global": {}}}: the key says it, whatever is behind it. */
+    /** Reads a oneof such as {@code "Mode": {"Global": {}}}. The key selects the case, even if its object is empty. */
     private void choose(Message.Builder message, OneofDescriptor choice, JsonObject json, String path)
             throws InvalidFieldException {
         for (Map.Entry<String, JsonElement> entry : json.entrySet()) {
-            // docker-java adds a word for what it chose.
+            // docker-java adds a key that names the selected case.
             if (entry.getValue().isJsonNull() || entry.getKey().equalsIgnoreCase(choice.getName())) {
                 continue;
             }

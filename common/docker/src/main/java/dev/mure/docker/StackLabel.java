@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What is in a stack says so by Docker's label, whoever made it. */
+/**
+ * Docker's stack label, which alone determines the stack that an object belongs to, regardless of how the object was
+ * created.
+ */
 public final class StackLabel {
 
     public static final String KEY = "com.docker.stack.namespace";
@@ -22,7 +25,7 @@ public final class StackLabel {
         return in(labels).filter(stack::equals).isPresent();
     }
 
-    /** The labels with that of the stack in the place of another one. */
+    /** Returns the labels, sorted by key, with the stack label added or replaced. */
     public static List<Label> with(Collection<Label> labels, String stack) {
         return Stream.concat(labels.stream().filter(label -> !label.getKey().equals(KEY)),
                 Stream.of(Label.newBuilder().setKey(KEY).setValue(stack).build()))

@@ -14,10 +14,13 @@ import dev.mure.node.template.TemplateObject;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The settings of a swarm that have no effect in Mure. They are returned as they were sent, so that tools find their work done. */
+/**
+ * Stores the swarm settings that have no effect in Mure. They are returned as they were sent, so that tools see their
+ * changes as applied.
+ */
 public final class SwarmSettings {
 
-    /** Without {@code CAConfig}, which may hold a private key. */
+    /** Excludes {@code CAConfig}, which may contain a private key. */
     private static final GoType TYPE = struct(
             always("Labels", LABELS),
             always("Raft", struct(value("SnapshotInterval", UNSIGNED), pointer("KeepOldSnapshots", UNSIGNED),
@@ -27,12 +30,12 @@ public final class SwarmSettings {
 
     private SwarmSettings() {}
 
-    /** Returns the text to store for a swarm's spec. */
+    /** Returns the JSON string to store for a swarm spec. */
     public static String of(JsonObject spec) throws InvalidFieldException {
         return TYPE.normalize(spec, "").toString();
     }
 
-    /** Puts stored settings into a swarm's spec, whose own values remain where none was sent. */
+    /** Merges the stored settings into a swarm spec, which keeps its own values where none were sent. */
     public static TemplateObject into(TemplateObject spec, String stored) {
         JsonObject settings = parse(stored);
         for (String part : settings.keySet()) {
@@ -46,7 +49,7 @@ public final class SwarmSettings {
         try {
             return TYPE.normalize(JsonParser.parseString(stored), "").getAsJsonObject();
         } catch (JsonParseException | InvalidFieldException e) {
-            // Written by a newer build: the swarm stays readable without them.
+            // Written by a newer release; ignore the settings so that the swarm stays readable.
             return new JsonObject();
         }
     }

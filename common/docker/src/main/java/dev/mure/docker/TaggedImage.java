@@ -5,11 +5,11 @@ import dev.mure.v1.ImageChoice;
 import java.util.Optional;
 
 /**
- * The image of a spec that a client sends. Clients write the digest that they were told behind the tag; here the tag stays in the spec and the
- * digest is the revision's.
+ * The image in a spec sent by a Docker client. Clients append the resolved digest to the tag; Mure keeps the tag in the
+ * spec and stores the digest in the revision.
  *
- * @param name as it is stored
- * @param digest empty where there is none behind a tag
+ * @param name the image reference as it is stored
+ * @param digest the digest that follows the tag; empty if there is none
  */
 public record TaggedImage(String name, String digest, ImageChoice choice) {
 
@@ -23,12 +23,15 @@ public record TaggedImage(String name, String digest, ImageChoice choice) {
                 : new TaggedImage(parts.withoutDigest().reference(), digest, ImageChoice.IMAGE_CHOICE_LOOK_UP);
     }
 
-    /** Whether the client named no digest. A swarm pulls such an image for each new task, so this is how clients ask for the newest one. */
+    /**
+     * True if the client specified no digest. Swarm pulls such an image for each new task, so this is how clients
+     * request the latest image.
+     */
     public boolean isBare() {
         return digest.isEmpty() && name.indexOf('@') < 0;
     }
 
-    /** The image as clients are shown it, so that sending it back keeps the digest. */
+    /** Returns the image as shown to clients: with its digest, so that sending it back keeps the digest. */
     public static String pinned(String stored, String digest) {
         ImageName parts = ImageName.parse(stored);
         return digest.isEmpty() || parts.digest().isPresent()
@@ -36,7 +39,10 @@ public record TaggedImage(String name, String digest, ImageChoice choice) {
                 : new ImageName(parts.name(), Optional.of(parts.version()), Optional.of(digest)).reference();
     }
 
-    /** One that stays what it is if the client does not say otherwise. */
+    /**
+     * Returns the image for an update. The stored image is kept unless the client specifies a different image or a
+     * digest.
+     */
     public static TaggedImage inPlaceOf(String stored, String image) {
         if (image.equals(stored)) {
             return new TaggedImage(stored, "", ImageChoice.IMAGE_CHOICE_KEEP);

@@ -1,4 +1,4 @@
-/** Docker's words and JSON for what the schema holds. */
+/** Converts between Mure's schema and Docker's text formats and JSON. */
 @NullMarked
 package dev.mure.docker;
 

@@ -3,15 +3,18 @@ package dev.mure.features;
 import java.time.Instant;
 import java.util.Optional;
 
-/** When this build was made: no clock is right that shows an earlier time. Small machines begin in 1970 until the network tells them the time. */
+/**
+ * The build time of this release. A clock that shows an earlier time must be wrong; small devices boot in 1970 until
+ * they get the time from the network.
+ */
 public final class BuildTime {
 
-    /** As {@code project.build.outputTimestamp} says, which classes that run without their jars don't know. */
+    /** Duplicates {@code project.build.outputTimestamp}, which is not available when classes run outside their jars. */
     static final Instant OWN = Instant.parse("2026-11-01T00:00:00Z");
 
     private BuildTime() {}
 
-    /** Why a clock can't be right, and what to do; empty if it can. */
+    /** Returns an error message with advice if the time is implausible, otherwise empty. */
     public static Optional<String> objectionTo(Instant now) {
         return now.isBefore(OWN)
                 ? Optional.of("the clock of this machine says " + now

@@ -1,20 +1,23 @@
 package dev.mure.features;
 
-/** Numbers for what builds know: each level holds what the one before does. A release that adds something raises it by one. */
+/**
+ * Numbers the feature sets of releases. Each level includes all earlier levels, and a release that adds a feature
+ * increments the level by one.
+ */
 public final class FeatureLevel {
 
-    /** Of the first released builds, which don't say what they know. */
+    /** The level of the first releases, which do not report one. */
     public static final int FIRST = 1;
 
-    /** Of this build. */
+    /** The level of this release. */
     public static final int OWN = 10;
 
     private FeatureLevel() {}
 
     /**
-     * What somebody knows.
+     * Returns the effective level of a peer.
      *
-     * @param said by itself; 0 if it said nothing
+     * @param reported the level that the peer reported; 0 if it reported none
      */
     public static int of(int said) {
         return Math.max(FIRST, said);

@@ -6,44 +6,44 @@ import com.google.protobuf.Message;
 import dev.mure.v1.Callers;
 import dev.mure.v1.MethodOptions;
 
-/** What the schema says of the managers' methods. */
+/** Reads the schema's options for the managers' RPC methods. */
 public final class MethodRules {
 
     private static final String REQUEST = "Request";
 
     private MethodRules() {}
 
-    /** The name of the method that a request is for. */
+    /** Returns the name of the method that takes the request. */
     public static String methodOf(Message request) {
         String name = request.getClass().getSimpleName();
         return name.substring(0, name.length() - REQUEST.length());
     }
 
-    /** The method of the Control API that a request is for. */
+    /** Returns the Control API method that takes the request. */
     public static MethodDescriptor controlMethodOf(Message request) {
         return request.getDescriptorForType().getFile().findServiceByName("Control")
                 .findMethodByName(methodOf(request));
     }
 
     /**
-     * Whether a method of the Control API changes nothing and is answered by any manager, as far as its name tells. The schema says the same, but to
-     * load it would take a command a fifth of its time.
+     * True if, judging by its name, a Control API method is read-only and can be served by any manager. The schema has
+     * the same information, but loading it would take a fifth of a command's run time.
      */
     public static boolean onlyLooks(String method) {
         return method.startsWith("Get") || method.startsWith("List") || method.equals("Explain");
     }
 
-    /** Who may call it. */
+    /** Returns the callers that are authorized to call the method. */
     public static Callers callers(MethodDescriptor method) {
         return method.getOptions().getExtension(MethodOptions.callers);
     }
 
-    /** Whether it makes a difference if it was carried out or not, so that nobody may be left in doubt. */
+    /** True if the method is not idempotent, so that the caller must be informed whether it was executed. */
     public static boolean changes(MethodDescriptor method) {
         return method.getOptions().getIdempotencyLevel() == IdempotencyLevel.IDEMPOTENCY_UNKNOWN;
     }
 
-    /** Whether only the leader can answer. */
+    /** True if only the leader can serve the method. */
     public static boolean leaderAnswers(MethodDescriptor method) {
         return switch (method.getOptions().getExtension(MethodOptions.answerer)) {
             case ANSWERER_LEADER -> true;

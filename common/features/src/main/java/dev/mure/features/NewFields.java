@@ -20,28 +20,27 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What is set in a message that builds of the first level don't know.
+ * The fields set in a message that were introduced after the first feature level.
  *
- * @param level what a build must know to do all of it
- * @param names the fields, for example {@code task.container.read_only}, sorted
+ * @param level the feature level required to support all of them
+ * @param names the sorted field paths, for example {@code task.container.read_only}
  */
 public record NewFields(int level, Set<String> names) {
 
-    /** Everybody knows it all. */
+    /** No new fields: every release supports the message. */
     public static final NewFields NONE = new NewFields(FeatureLevel.FIRST, Set.of());
 
     /**
-     * A field that is new or may hold something new; most messages have none, and are not looked through.
+     * A field that is new or may contain something new. Most message types have none, and are not scanned.
      *
-     * @param values
-     *            those that are new in this field, by name, with their levels
+     * @param values the feature levels of this field's new values, by name
      */
     private record Place(FieldDescriptor field, int level, Map<String, Integer> values) {}
 
     private static final Pattern WORD = Pattern.compile("[\\w.-]+");
     private static final Map<Descriptor, List<Place>> PLACES = new ConcurrentHashMap<>();
 
-    /** Looks through a message. */
+    /** Finds the new fields that are set in a message. */
     public static NewFields in(Message message) {
         if (placesIn(message.getDescriptorForType()).isEmpty()) {
             return NONE;
@@ -51,21 +50,24 @@ public record NewFields(int level, Set<String> names) {
         return search.names.isEmpty() ? NONE : new NewFields(search.level, search.names);
     }
 
-    /** The same with a field that everybody knows. */
+    /** Returns a copy with an additional field that does not raise the level. */
     public NewFields and(String name) {
         Set<String> more = new TreeSet<>(names);
         more.add(name);
         return new NewFields(level, more);
     }
 
-    /** The same with more. */
+    /** Returns the union with other fields. */
     public NewFields and(NewFields others) {
         Set<String> more = new TreeSet<>(names);
         more.addAll(others.names);
         return new NewFields(Math.max(level, others.level), more);
     }
 
-    /** The fields for a message to a person: {@code read_only, init}. A kind of change says less than what it is about. */
+    /**
+     * Returns a human-readable list of the fields: {@code read_only, init}. A mutation kind is omitted if one of its
+     * fields is listed, because the field is more specific.
+     */
     public String summary() {
         return names.stream().filter(name -> !isKindOfChange(name))
                 .map(name -> name.replaceFirst("^[^=]*\\.", "")).distinct()
@@ -110,7 +112,7 @@ public record NewFields(int level, Set<String> names) {
         }
     }
 
-    /** Returns the names by which {@code new_value} can mean a value, in lower case. */
+    /** Returns the lower-case names by which {@code new_value} can refer to a value. */
     private static Stream<String> namesOf(Object value) {
         Stream<String> names = switch (value) {
             case EnumValueDescriptor constant -> Stream.of(constant.getName());
@@ -135,7 +137,7 @@ public record NewFields(int level, Set<String> names) {
         return known;
     }
 
-    /** No message of the schema holds another one of its own type. */
+    /** The recursion terminates because no message in the schema contains its own type. */
     private static List<Place> findPlaces(Descriptor type) {
         List<Place> places = new ArrayList<>();
         for (FieldDescriptor field : type.getFields()) {

@@ -6,15 +6,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What is set in a message that this build does not know. It would be kept, and passed on, and done by nobody. */
+/**
+ * Finds fields in a message that this release does not recognize. They would be stored and forwarded, but never take
+ * effect.
+ */
 public final class UnknownFields {
 
     private UnknownFields() {}
 
     /**
-     * Where the first one is, for example {@code field 14 of spec.task.container}; empty if all is known.
+     * Returns the location of the first unknown field, for example {@code field 14 of spec.task.container}; empty if
+     * there is none.
      *
-     * @param name of the message
+     * @param name the name of the message
      */
     public static Optional<String> first(String name, Message message) {
         if (!message.getUnknownFields().asMap().isEmpty()) {

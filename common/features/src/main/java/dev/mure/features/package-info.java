@@ -1,4 +1,4 @@
-/** What this build knows that older ones don't, and which messages use it. */
+/** Feature levels: the features that this release supports and older ones do not, and the messages that use them. */
 @NullMarked
 package dev.mure.features;
 

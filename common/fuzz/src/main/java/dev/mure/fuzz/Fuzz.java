@@ -9,21 +9,21 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Feeds a parser valid inputs with random mutations. The parser may accept an input or reject it with a declared exception. Any other
- * exception, and a slow run, fails with the command that repeats it.
+ * Feeds a parser valid inputs with random mutations. The parser may accept an input or reject it with a declared
+ * exception. Any other exception, and a slow run, fails with the command that repeats it.
  *
  * <p>{@code -Dmure.fuzz.runs=N} sets the number of inputs, and {@code -Dmure.seed=N} selects other ones.
  */
 public final class Fuzz {
 
-    /** What is fed. */
+    /** The parser under test. */
     public interface Parser<T> {
         void parse(T input) throws Exception;
     }
 
     private static final int RUNS = Integer.getInteger("mure.fuzz.runs", 200);
     private static final long SEED = Long.getLong("mure.seed", 1);
-    /** For one input, on a machine that is busy. */
+    /** Maximum time for one input, generous enough for a busy host. */
     private static final Duration LONG = Duration.ofSeconds(5);
     private static final int SHOWN = 2_000;
 
@@ -33,7 +33,7 @@ public final class Fuzz {
         this.refusals = refusals;
     }
 
-    /** What a parser may throw, with subclasses. */
+    /** Creates a fuzzer that allows the parser to throw these exceptions and their subclasses. */
     @SafeVarargs
     public static Fuzz refusing(Class<? extends Exception>... refusals) {
         Set<Class<? extends Exception>> all = new HashSet<>();
@@ -43,22 +43,22 @@ public final class Fuzz {
         return new Fuzz(Set.copyOf(all));
     }
 
-    /** How many inputs a test makes. */
+    /** Returns the number of inputs that a test generates. */
     public static int runs() {
         return RUNS;
     }
 
-    /** Where randomness of run number {@code run} comes from. */
+    /** Returns the seeded random source for the given run. */
     public static Random random(int run) {
         return new Random(SEED * 1_000_003 + run);
     }
 
-    /** Texts: the good ones as they are, then spoilt. */
+    /** Feeds the parser the valid strings unchanged, then mutated. */
     public void texts(List<String> good, Parser<String> parser) {
         texts(good, RUNS, parser);
     }
 
-    /** The same with so many spoilt ones. */
+    /** Feeds the parser the valid strings unchanged, then the given number of mutations. */
     public void texts(List<String> good, int runs, Parser<String> parser) {
         for (String text : good) {
             feed(parser, text, -1);
@@ -68,12 +68,12 @@ public final class Fuzz {
         }
     }
 
-    /** Bytes: the good ones as they are, then spoilt. */
+    /** Feeds the parser the valid byte arrays unchanged, then mutated. */
     public void bytes(List<byte[]> good, Parser<byte[]> parser) {
         bytes(good, RUNS, parser);
     }
 
-    /** The same with so many spoilt ones. */
+    /** Feeds the parser the valid byte arrays unchanged, then the given number of mutations. */
     public void bytes(List<byte[]> good, int runs, Parser<byte[]> parser) {
         for (byte[] bytes : good) {
             feed(parser, bytes, -1);

@@ -4,7 +4,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/** Good inputs, spoilt: parts left out, doubled, exchanged, repeated very often, put in from elsewhere. */
+/**
+ * Mutates valid inputs by deleting, duplicating, replacing or heavily repeating parts of them, or by splicing in parts
+ * of other inputs.
+ */
 final class InputMutator {
 
     private static final int MOST_CHANGES = 4;
@@ -90,7 +93,7 @@ final class InputMutator {
         return bytes;
     }
 
-    /** Where a length may be. */
+    /** Writes a boundary value at the offset, where a length field might be. */
     private void number(byte[] bytes, int at) {
         int number = ODD_NUMBERS[random.nextInt(ODD_NUMBERS.length)];
         for (int i = 0; i < Integer.BYTES && at + i < bytes.length; i++) {

@@ -1,4 +1,4 @@
-/** Feeds parsers what nobody would send on purpose, or somebody just for that. For the tests of all modules. */
+/** Fuzzing support that feeds parsers malformed and malicious input. Used by the tests of all modules. */
 @NullMarked
 package dev.mure.fuzz;
 

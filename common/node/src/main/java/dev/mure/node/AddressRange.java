@@ -5,10 +5,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A range of IPv4 addresses. As a text it is what users write: {@code 10.64.0.0/18}.
+ * A range of IPv4 addresses. Its string form is CIDR notation: {@code 10.64.0.0/18}.
  *
- * @param first its lowest address, as an unsigned number
- * @param prefix how many bits all of them share
+ * @param first the lowest address, as an unsigned number
+ * @param prefix the prefix length in bits
  */
 public record AddressRange(int first, int prefix) {
 
@@ -20,7 +20,10 @@ public record AddressRange(int first, int prefix) {
         first &= mask(prefix);
     }
 
-    /** Reads {@code ADDRESS/BITS}, of which the address may be any of the range; one without bits is alone in its range. Empty if it is neither. */
+    /**
+     * Parses {@code ADDRESS/BITS}, where the address may be any address in the range. An address without a prefix
+     * length is a /32. Returns empty for invalid input.
+     */
     public static Optional<AddressRange> parse(String text) {
         Matcher matcher = TEXT.matcher(text.strip());
         if (!matcher.matches()) {
@@ -42,7 +45,7 @@ public record AddressRange(int first, int prefix) {
         return 1L << (BITS - prefix);
     }
 
-    /** The address at that place, from 0 on. */
+    /** Returns the address at the zero-based index. */
     public String address(long place) {
         if (place < 0 || place >= size()) {
             throw new IllegalArgumentException(this + " has no address number " + place);
@@ -58,7 +61,7 @@ public record AddressRange(int first, int prefix) {
         return contains(other) || other.contains(this);
     }
 
-    /** One of the equal parts that have so many bits in common. */
+    /** Splits the range into subnets with the given prefix length, and returns the one at the zero-based index. */
     public AddressRange part(int partPrefix, int number) {
         if (partPrefix < prefix || number < 0 || number >= 1L << (partPrefix - prefix)) {
             throw new IllegalArgumentException(this + " has no part " + number + " of /" + partPrefix);

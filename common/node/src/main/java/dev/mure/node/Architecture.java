@@ -7,7 +7,7 @@ public final class Architecture {
 
     private Architecture() {}
 
-    /** For example {@code amd64} for {@code x86_64}. A name that images use stays as it is. */
+    /** Returns, for example, {@code amd64} for {@code x86_64}. A name that images already use is returned unchanged. */
     public static String normalize(String name) {
         return switch (name.toLowerCase(Locale.ROOT)) {
             case "x86_64", "x86-64" -> "amd64";

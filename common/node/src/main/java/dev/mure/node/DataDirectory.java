@@ -13,15 +13,15 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * The data directory that makes a node: whoever comes first, manager or agent, writes the node's id; processes that name the same directory
- * are the same node.
+ * The data directory that defines a node. The first process to start, manager or agent, writes the node id; processes
+ * that use the same directory are the same node.
  *
- * <p>Layout: {@code node} (one line, {@code id=…}), {@code manager.lock} and {@code agent.lock} (held while such a process runs), the
- * rest belongs to manager and agent.
+ * <p>Layout: {@code node} (one line, {@code id=…}), {@code manager.lock} and {@code agent.lock} (held while the
+ * respective process runs). Everything else belongs to the manager or the agent.
  */
 public final class DataDirectory {
 
-    /** File of a manager that belongs to a cluster. */
+    /** Name of the file that exists once a manager belongs to a cluster. */
     public static final String MANAGER_IDENTITY = "raft-identity";
 
     private static final String ID_PREFIX = "id=";
@@ -32,7 +32,7 @@ public final class DataDirectory {
         this.path = path;
     }
 
-    /** Opens the directory, making it (for its owner only) if it is not there. */
+    /** Opens the directory, creating it with owner-only permissions if it does not exist. */
     public static DataDirectory open(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
             makePrivate(path);
@@ -41,8 +41,8 @@ public final class DataDirectory {
     }
 
     /**
-     * Where a node lives when nobody says otherwise: {@code MURE_DATA_DIR}, else {@code /var/lib/mure} for root, else
-     * {@code mure} in the user's data directory of the XDG base directory specification.
+     * Returns the default data directory: {@code MURE_DATA_DIR} if set, otherwise {@code /var/lib/mure} for root,
+     * otherwise {@code mure} in the user's data directory according to the XDG Base Directory Specification.
      */
     public static Path defaultPath(Map<String, String> environment, String user, Path home) {
         Optional<Path> named =
@@ -60,7 +60,7 @@ public final class DataDirectory {
                 .resolve("mure");
     }
 
-    /** The default path of the user that runs this process. */
+    /** Returns the default data directory for the user who runs this process. */
     public static Path defaultPath() {
         return defaultPath(System.getenv(), System.getProperty("user.name", ""),
                 Path.of(System.getProperty("user.home", "/")));
@@ -70,7 +70,7 @@ public final class DataDirectory {
         return path;
     }
 
-    /** A directory in it for its owner only, made if it is not there. */
+    /** Returns a subdirectory, creating it with owner-only permissions if it does not exist. */
     public Path privateDirectory(String name) throws IOException {
         Path directory = path.resolve(name);
         if (!Files.isDirectory(directory)) {
@@ -86,22 +86,22 @@ public final class DataDirectory {
     }
 
     /**
-     * Leaves to the directory's owner what was written here by root, who may run a manager's commands on the directory of a service. The agent's part
-     * stays root's, since root runs what is in there.
+     * Transfers the files that root wrote here to the directory's owner, because root may run manager commands on a
+     * system service's directory. The agent's subdirectory stays owned by root, because root executes its content.
      */
     public void leaveToOwner() throws IOException {
         DirectoryOwner.takeAll(path, path.resolve("agent"));
     }
 
-    /** A file or directory in it. */
+    /** Returns the path of a file or subdirectory. */
     public Path resolve(String name) {
         return path.resolve(name);
     }
 
     /**
-     * The node's id, made up at the first call ever.
+     * Returns the node id, generating and storing it on first use.
      *
-     * @throws IOException if the directory can't be written, or the file holds no id
+     * @throws IOException if the directory is not writable, or the file contains no valid id
      */
     public String nodeId(RandomGenerator source) throws IOException {
         Path file = path.resolve("node");
@@ -117,16 +117,16 @@ public final class DataDirectory {
         return id;
     }
 
-    /** The node is no more; the next call of {@link #nodeId} makes up another one. */
+    /** Deletes the node id, so that the next call of {@link #nodeId} generates a new one. */
     public void forgetNodeId() throws IOException {
         Files.deleteIfExists(path.resolve("node"));
     }
 
     /**
-     * Claims a part in the directory until the process ends or the lock is closed.
+     * Locks a component's part of the directory until the process exits or the lock is closed.
      *
-     * @param part {@code manager}, say
-     * @return empty if another process holds it
+     * @param component for example {@code manager}
+     * @return empty if another process holds the lock
      */
     public Optional<FileLock> lock(String part) throws IOException {
         FileChannel channel =
@@ -140,7 +140,8 @@ public final class DataDirectory {
     }
 
     /**
-     * Whether a process has claimed a part, as the kernel lists it. To try {@link #lock} would be in the way of one that is about to.
+     * True if the kernel lists a lock for the component. Probing with {@link #lock} instead could make a starting
+     * process fail to acquire the lock.
      *
      * @param locks {@code /proc/locks}
      */

@@ -3,7 +3,7 @@ package dev.mure.node;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** When somebody's patience ends, whatever is done to the machine's wall clock meanwhile. */
+/** A deadline on the monotonic clock, unaffected by changes to the wall clock. */
 public final class Deadline {
 
     private final LongSupplier nanoTime;
@@ -14,15 +14,15 @@ public final class Deadline {
         end = nanoTime.getAsLong() + timeout.toNanos();
     }
 
-    /** So long from now. */
+    /** Returns a deadline that expires after the timeout. */
     public static Deadline in(Duration timeout) {
         return in(timeout, System::nanoTime);
     }
 
     /**
-     * So long from now by another clock.
+     * Returns a deadline that expires after the timeout on the given clock.
      *
-     * @param nanoTime as {@link System#nanoTime}
+     * @param nanoTime a clock like {@link System#nanoTime}
      */
     public static Deadline in(Duration timeout, LongSupplier nanoTime) {
         return new Deadline(timeout, nanoTime);
@@ -32,12 +32,15 @@ public final class Deadline {
         return nanoTime.getAsLong() - end >= 0;
     }
 
-    /** At least a nanosecond: no time is no limit for some who are told, and refused by others. */
+    /**
+     * Returns the remaining time, at least one nanosecond, because some APIs treat a zero timeout as unlimited and
+     * others reject it.
+     */
     public Duration left() {
         return Duration.ofNanos(Math.max(1, end - nanoTime.getAsLong()));
     }
 
-    /** What is left, for something that shall not take all of it. */
+    /** Returns the remaining time capped at {@code max}, for a step that must not use all of it. */
     public Duration left(Duration atMost) {
         Duration left = left();
         return left.compareTo(atMost) < 0 ? left : atMost;

@@ -12,8 +12,8 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 
 /**
- * Lets several users work on one directory: what root writes, as an agent or by hand, belongs to whom the directory belongs, or a manager that runs as
- * that user could not read it.
+ * Lets several users share a directory by transferring the files that root writes, as an agent or manually, to the
+ * directory's owner. Otherwise a manager that runs as that owner could not read them.
  */
 final class DirectoryOwner {
 
@@ -21,7 +21,7 @@ final class DirectoryOwner {
 
     private DirectoryOwner() {}
 
-    /** Gives a file or directory that root just made to the owner of the directory that it is in. */
+    /** Transfers a file or directory that root just created to the owner of its parent directory. */
     static void take(Path made) throws IOException {
         PosixFileAttributes own =
                 Files.readAttributes(made, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
@@ -35,12 +35,13 @@ final class DirectoryOwner {
     }
 
     /**
-     * Gives all that root left in a directory to the owner of that directory, also what libraries wrote.
+     * Transfers everything that root owns in a directory to the directory's owner, including files written by
+     * libraries.
      *
-     * @param except a directory in it that stays as it is
+     * @param except a subdirectory that is left unchanged
      */
     static void takeAll(Path directory, Path except) throws IOException {
-        // Others can't give away what is root's, such as the socket of an agent beside them.
+        // Only root can transfer root's files, such as the socket of an agent on the same node.
         if (!ROOT.equals(System.getProperty("user.name")) || Files.getOwner(directory).getName().equals(ROOT)) {
             return;
         }

@@ -14,7 +14,10 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.util.Objects;
 
-/** Writes small files so that after a power loss either the old content or the new one is there, whole. */
+/**
+ * Writes small files atomically and durably: after a power loss, a file has either its complete old content or its
+ * complete new content.
+ */
 public final class DurableFile {
 
     private DurableFile() {}
@@ -26,7 +29,7 @@ public final class DurableFile {
         syncDirectory(directoryOf(file));
     }
 
-    /** The same for a file that is there, and that keeps its owner, group and permissions. */
+    /** Replaces the content of an existing file, preserving its owner, group and permissions. */
     public static void replaceContent(Path file, String content) throws IOException {
         PosixFileAttributes before = Files.readAttributes(file, PosixFileAttributes.class);
         Path temporary = writeBeside(file, content);
@@ -44,9 +47,9 @@ public final class DurableFile {
     }
 
     /**
-     * Makes the file unless it exists; of several processes that try at once exactly one succeeds.
+     * Creates the file unless it exists. If several processes try concurrently, exactly one succeeds.
      *
-     * @return whether this call made it
+     * @return true if this call created the file
      */
     public static boolean createIfAbsent(Path file, String content) throws IOException {
         Path temporary = writeBeside(file, content);
@@ -62,7 +65,7 @@ public final class DurableFile {
         }
     }
 
-    /** Makes the names in a directory survive a power loss. */
+    /** Syncs a directory, so that its entries survive a power loss. */
     public static void syncDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
@@ -82,7 +85,7 @@ public final class DurableFile {
         return temporary;
     }
 
-    /** The directory that a file is in. */
+    /** Returns the file's parent directory. */
     public static Path directoryOf(Path file) {
         return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a directory");
     }

@@ -1,20 +1,21 @@
 package dev.mure.node;
 
 /**
- * Ends the process when one of its threads ends by an {@link Error}: of a class that can't be loaded since its file was replaced, say. The rest
- * would go on in silence without what that thread did; whoever looks after the process starts a whole one.
+ * Halts the process when one of its threads dies of an {@link Error}, for example because a class cannot be loaded
+ * after its jar was replaced. Otherwise the process would silently continue without that thread; halting lets its
+ * supervisor restart it.
  */
 public final class FatalErrors {
 
-    /** That of software which failed by itself, among those that {@code sysexits.h} names. */
+    /** {@code EX_SOFTWARE} from {@code sysexits.h}: an internal software error. */
     static final int EXIT_CODE = 70;
 
     private FatalErrors() {}
 
-    /** From now on. */
+    /** Installs the default handler for uncaught exceptions. */
     public static void endTheProcess() {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
-            try { // Not by a logger, which may be what can't be loaded.
+            try { // Do not use a logger, because it may be the class that failed to load.
                 System.err.println("Thread " + thread.getName() + " failed:");
                 failure.printStackTrace();
             } finally {

@@ -5,12 +5,12 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The name of this machine. */
+/** Reads the name of the local host. */
 public final class HostName {
 
     private HostName() {}
 
-    /** As the kernel has it; no name service is asked. */
+    /** Returns the kernel's host name, without querying a name service. */
     public static String ofThisMachine() {
         try {
             return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();

@@ -6,15 +6,16 @@ import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 
-/** At which address others reach this machine. */
+/** Determines the address at which other hosts can reach this host. */
 public final class LocalAddress {
 
     private LocalAddress() {}
 
     /**
-     * The one from which it reaches another one, without brackets. Nothing is sent. May block while a name is looked up.
+     * Returns the source address that this host uses to reach the remote address, without brackets. Sends no packets,
+     * but may block on name resolution.
      *
-     * @throws IOException if there is no way
+     * @throws IOException if there is no route
      */
     public static String towards(NodeAddress other) throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
@@ -23,7 +24,7 @@ public final class LocalAddress {
         }
     }
 
-    /** Whether only this machine gets there. May block while a name is looked up. */
+    /** True if the host resolves to a loopback address. May block on name resolution. */
     public static boolean isLoopback(String host) {
         try {
             return InetAddress.getByName(host).isLoopbackAddress();
@@ -32,7 +33,10 @@ public final class LocalAddress {
         }
     }
 
-    /** Without the interface, which has another name elsewhere, and of IPv6 without the zeros that nobody writes. */
+    /**
+     * Formats an address without its zone, which has a different name on other hosts, and with a run of IPv6 zeros
+     * compressed.
+     */
     private static String text(InetAddress address) {
         String text = address.getHostAddress().replaceFirst("%.*", "");
         return address instanceof Inet4Address ? text : text.replaceFirst("(?:(?:^|:)0){2,}(?::|$)", "::");

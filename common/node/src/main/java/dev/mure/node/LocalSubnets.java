@@ -5,12 +5,12 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.Optional;
 
-/** What this machine reaches by its own interfaces, without a gateway. IPv4 only. */
+/** Finds the subnets that are directly attached to this host's interfaces. IPv4 only. */
 public final class LocalSubnets {
 
     private LocalSubnets() {}
 
-    /** The range that an address shares with one of this machine; empty if it is elsewhere. */
+    /** Returns the local subnet that contains the address; empty if there is none. */
     public static Optional<AddressRange> of(InetAddress address) {
         try {
             Optional<AddressRange> wanted = AddressRange.parse(address.getHostAddress());

@@ -5,10 +5,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Where a manager of this machine listens unless it was told another place. */
+/** Locates the default Unix socket of a local manager. */
 public final class ManagerSocket {
 
-    /** In the data directory. */
+    /** The socket's file name in the data directory. */
     public static final String NAME = "mure.sock";
 
     private static final Path OF_SERVICE = Path.of("/run/mure", NAME);
@@ -16,7 +16,7 @@ public final class ManagerSocket {
 
     private ManagerSocket() {}
 
-    /** That of the manager of a data directory; empty if it is not there. */
+    /** Returns the socket of the manager that uses the data directory; empty if the socket does not exist. */
     public static Optional<Path> of(Path dataDir) {
         Path directory = dataDir.toAbsolutePath().normalize();
         return Stream.of(directory.resolve(NAME), directory.equals(DATA_OF_SERVICE) ? OF_SERVICE : directory.resolve(NAME))

@@ -2,19 +2,19 @@ package dev.mure.node;
 
 import java.util.OptionalInt;
 
-/** How large the packets of a network may be, as people tell Docker's network drivers. */
+/** Parses the MTU option of Docker's network drivers. */
 public final class Mtu {
 
-    /** The option's name. */
+    /** The name of the driver option. */
     public static final String OPTION = "com.docker.network.driver.mtu";
 
-    /** What every machine has to take. */
+    /** The packet size that every IPv4 host must accept. */
     public static final int SMALLEST = 576;
     public static final int LARGEST = 65_535;
 
     private Mtu() {}
 
-    /** Empty if the text is no size that packets can have. */
+    /** Returns the MTU; empty if the string is not a valid one. */
     public static OptionalInt parse(String text) {
         if (!text.matches("[0-9]{1,5}")) {
             return OptionalInt.empty();

@@ -5,14 +5,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** Where libraries bring their native code to before they load it: nothing can be loaded from a disk that is mounted with {@code noexec}. */
+/**
+ * Selects the directory to which libraries extract their native code, because code cannot be loaded from a file system
+ * mounted with {@code noexec}.
+ */
 public final class NativeLibraryDirectory {
 
     private static final String OF_NETTY = "io.netty.native.workdir";
 
     private NativeLibraryDirectory() {}
 
-    /** Takes the other directory if it has to be. To be called before there is any connection. */
+    /**
+     * Switches to the fallback directory if the temporary directory does not allow execution. Must be called before any
+     * connection is opened.
+     */
     public static void choose(Path other) {
         if (System.getProperty(OF_NETTY) == null && !canExecute(Path.of(System.getProperty("java.io.tmpdir")))
                 && canExecute(other)) {

@@ -7,17 +7,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a machine has to make networks with. Looks, and changes nothing.
+ * Detects the tools and kernel features that a host has for setting up networks. Read-only.
  *
- * @param root of its files
+ * @param root the root of the file system
  */
 public record NetworkTools(Path root) {
 
-    /** One's own PATH may lack those of administrators. */
+    /** Searched instead of PATH, which may lack the sbin directories. */
     private static final List<String> DIRECTORIES =
             List.of("usr/local/sbin", "usr/local/bin", "usr/sbin", "usr/bin", "sbin", "bin");
 
-    /** Where it is, if it is installed. */
+    /** Returns the path of the executable, if it is installed. */
     public Optional<Path> find(String program) {
         return DIRECTORIES.stream()
                 .map(directory -> root.resolve(directory).resolve(program))
@@ -25,7 +25,7 @@ public record NetworkTools(Path root) {
                 .findFirst();
     }
 
-    /** As a part that is loaded, can be loaded or is built in. */
+    /** True if the WireGuard module is loaded, loadable or built in. */
     public boolean kernelHasWireGuard() {
         Path modules = root.resolve("lib/modules").resolve(read(root.resolve("proc/sys/kernel/osrelease")).strip());
         return Files.exists(root.resolve("sys/module/wireguard"))

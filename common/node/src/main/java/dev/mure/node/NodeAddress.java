@@ -10,18 +10,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a node is reached. As a text it is what users write: {@code HOST:PORT}, with brackets around an IPv6 address.
+ * The network address of a node. Its string form is {@code HOST:PORT}, with brackets around an IPv6 address.
  *
- * @param host a name or an address, without brackets
+ * @param host a host name or IP address, without brackets
  */
 public record NodeAddress(String host, int port) {
 
     private static final int MAX_PORT = 65_535;
     private static final Pattern TEXT = Pattern.compile("(\\[[^\\[\\]]+]|[^:\\[\\]]+):([0-9]{1,5})");
-    /** Containers have names with underscores, though domains have none. */
+    /** Allows underscores, which are invalid in domain names but occur in container names. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}");
 
-    /** Reads {@code HOST:PORT}; empty if it is none. */
+    /** Parses {@code HOST:PORT}; returns empty for invalid input. */
     public static Optional<NodeAddress> parse(String text) {
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
@@ -32,14 +32,14 @@ public record NodeAddress(String host, int port) {
                 .map(host -> new NodeAddress(host, port));
     }
 
-    /** Reads a name or an address, which may have brackets; empty if it is none. */
+    /** Parses a host name or IP address, which may be in brackets; returns empty for invalid input. */
     public static Optional<String> host(String text) {
         String host = text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
         boolean bracketed = host.length() < text.length();
         return Optional.of(host).filter(_ -> isIpv6(host) || (!bracketed && NAME.matcher(host).matches()));
     }
 
-    /** Whether a text is an IP address of either kind, and nothing more. */
+    /** True if the string is a plain IPv4 or IPv6 address. */
     public static boolean isIp(String text) {
         return text.indexOf('/') < 0 && (AddressRange.parse(text).isPresent() || isIpv6(text));
     }
@@ -52,7 +52,7 @@ public record NodeAddress(String host, int port) {
         }
     }
 
-    /** All that the name stands for. Blocks while it is looked up. */
+    /** Resolves the host to all of its addresses. Blocks on name resolution. */
     public List<InetSocketAddress> lookUp() throws UnknownHostException {
         return Arrays.stream(InetAddress.getAllByName(host)).map(found -> new InetSocketAddress(found, port)).toList();
     }

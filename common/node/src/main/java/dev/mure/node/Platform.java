@@ -2,7 +2,7 @@ package dev.mure.node;
 
 import java.util.Locale;
 
-/** What this machine is, in the words of {@code uname}. */
+/** Reports this host's operating system and architecture, using the names that {@code uname} uses. */
 public final class Platform {
 
     private Platform() {}

@@ -3,17 +3,19 @@ package dev.mure.node;
 import java.math.BigInteger;
 import java.util.random.RandomGenerator;
 
-/** Ids of nodes, services, tasks and sessions: 25 characters, base 36, from 17 random bytes, as SwarmKit's identity package. */
+/**
+ * Generates the ids of nodes, services, tasks and sessions: 25 base-36 characters from 17 random bytes, like SwarmKit's
+ * identity package.
+ */
 public final class RandomId {
 
-    /** Characters of an id. */
     public static final int LENGTH = 25;
 
     private static final int RANDOM_BYTES = 17;
 
     private RandomId() {}
 
-    /** A new id; unique if the source is a secure one. */
+    /** Returns a new id, which is unique if the generator is cryptographically secure. */
     public static String next(RandomGenerator source) {
         byte[] bytes = new byte[RANDOM_BYTES];
         source.nextBytes(bytes);
@@ -23,7 +25,7 @@ public final class RandomId {
                 : "0".repeat(LENGTH - digits.length()) + digits;
     }
 
-    /** Whether the text has the form of an id. */
+    /** True if the string has the format of an id. */
     public static boolean isId(String text) {
         return text.length() == LENGTH && text.chars().allMatch(c -> (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z'));
     }

@@ -6,12 +6,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Where in the machine's shared memory a node without root keeps what must not reach a disk. */
+/** Locates a directory in shared memory where a rootless node stores data that must never be written to disk. */
 public final class SharedMemoryDirectory {
 
     private SharedMemoryDirectory() {}
 
-    /** A directory of that node alone, whether it is there or not; empty if this user can't write to memory. */
+    /** Returns the node's own directory, which may not exist yet; empty if this user has no writable tmpfs. */
     public static Optional<Path> directory(String nodeId) {
         return Stream.of("/run", "/dev/shm").map(Path::of).filter(SharedMemoryDirectory::isOpen).findFirst()
                 .map(memory -> memory.resolve("mure-" + nodeId));

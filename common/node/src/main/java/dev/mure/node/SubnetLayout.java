@@ -4,34 +4,37 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * Divides the range of a network: virtual IPs first, then equal parts for the nodes, each by its number in the mesh. So
- * every node knows where an address belongs without being told.
+ * Divides a network's address range: virtual IPs first, then one equally sized subnet per node, indexed by the node's
+ * mesh number. Every node can therefore compute where an address belongs.
  *
- * @param virtualIpPrefix prefix length of the range of virtual IPs
- * @param nodePrefix prefix length of a node's part
+ * @param virtualIpPrefix the prefix length of the virtual IP range
+ * @param nodePrefix the prefix length of a node's subnet
  */
 public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePrefix) {
 
-    /** Smaller ones have no room for a handful of nodes. */
+    /** A smaller range cannot hold even a handful of nodes. */
     public static final int LONGEST_PREFIX = 26;
 
     /** The smallest range in which an attachable network carries 250 tasks on each of 120 nodes. */
     public static final int ATTACHABLE_PREFIX = 16;
 
     private static final int ATTACHABLE_NODE_PREFIX = 23;
-    /** Virtual IPs get a sixteenth of a range, up to a /20. */
+    /** Virtual IPs get a sixteenth of the range, at most a /20. */
     private static final int VIRTUAL_IP_SHARE_BITS = 4;
     private static final int LARGEST_VIRTUAL_IP_PREFIX = 20;
 
-    /** The parts of a network without a stored layout. Containers have addresses by it, so it must never change. */
+    /**
+     * Creates the layout of a network that has no stored layout. Existing containers have addresses from it, so it must
+     * never change.
+     */
     public SubnetLayout(AddressRange range) {
         this(range, evenPrefix(range), evenPrefix(range));
     }
 
     /**
-     * Returns the parts of a stored network; empty if it has no range.
+     * Returns the layout of a stored network; empty if the network has no address range.
      *
-     * @param nodePrefix 0 if it has no stored layout
+     * @param nodePrefix 0 if the network has no stored layout
      */
     public static Optional<SubnetLayout> of(String subnet, int virtualIpPrefix, int nodePrefix) {
         return AddressRange.parse(subnet)
@@ -40,7 +43,7 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
                         : new SubnetLayout(range, virtualIpPrefix, nodePrefix));
     }
 
-    /** Returns the parts of a new network that stores its layout. */
+    /** Returns the layout for a new network that stores its layout. */
     public static SubnetLayout forNew(AddressRange range, boolean attachable) {
         int node = attachable && range.prefix() <= ATTACHABLE_PREFIX
                 ? Math.min(evenPrefix(range), ATTACHABLE_NODE_PREFIX)
@@ -53,17 +56,17 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
         return range.prefix() + (32 - range.prefix()) / 2;
     }
 
-    /** The highest number of a node that has a part. */
+    /** Returns the highest mesh number that has a subnet. */
     public int nodes() {
         return (1 << (nodePrefix - range.prefix())) - virtualIpParts();
     }
 
-    /** The number of services that can have a virtual IP. */
+    /** Returns the number of services that can have a virtual IP. */
     public int services() {
         return (int) virtualIps().size() - 2;
     }
 
-    /** Where virtual IPs are; the first and the last address are none. */
+    /** Returns the range of virtual IPs; its first and last addresses are not assigned. */
     public AddressRange virtualIps() {
         return range.part(virtualIpPrefix, 0);
     }
@@ -79,21 +82,21 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
         return 1 << (nodePrefix - virtualIpPrefix);
     }
 
-    /** The node's own address in the network. */
+    /** Returns the node's own address in the network. */
     public String gateway(int node) {
         return ofNode(node).address(1);
     }
 
-    /** The half of a node's part from which its engine gives addresses to containers that are no tasks. */
+    /** Returns the half of a node's subnet from which its engine assigns addresses to standalone containers. */
     public AddressRange attached(int node) {
         AddressRange part = ofNode(node);
         return part.part(part.prefix() + 1, 0);
     }
 
     /**
-     * What tasks on the node can get.
+     * Returns the indexes of the addresses in a node's subnet that are available to tasks.
      *
-     * @param attachable whether others may join, who need their half
+     * @param attachable true if standalone containers may attach, which reserves half of the subnet for them
      */
     public LongStream places(int node, boolean attachable) {
         long size = ofNode(node).size();

@@ -11,7 +11,10 @@ import java.lang.invoke.MethodHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/** Tells systemd how far a service of it is, as sd_notify(3) does. The JDK has no datagrams for Unix sockets, so the C library sends them. */
+/**
+ * Reports the service's status to systemd, like sd_notify(3). The JDK does not support Unix datagram sockets, so the
+ * message is sent through the C library.
+ */
 public final class SystemdNotify {
 
     private static final short AF_UNIX = 1;
@@ -22,9 +25,9 @@ public final class SystemdNotify {
     private SystemdNotify() {}
 
     /**
-     * The service does its work. Nothing happens where systemd did not start it.
+     * Reports that the service is ready. A no-op if systemd did not start this process.
      *
-     * @throws IOException if systemd did not hear it
+     * @throws IOException if the notification could not be sent
      */
     public static void ready() throws IOException {
         String socket = System.getenv("NOTIFY_SOCKET");
@@ -33,11 +36,13 @@ public final class SystemdNotify {
         }
     }
 
-    /** @param socket its path, or `@` and a name */
+    /**
+     * @param socket the socket's path, or `@` followed by an abstract socket name
+     */
     static void send(String socket, String text) throws IOException {
         try {
             call(socket, text);
-        } catch (Throwable e) { // What a call of C is declared to throw.
+        } catch (Throwable e) { // Native method handles are declared to throw Throwable.
             throw new IOException("systemd can't be told that this service is ready", e);
         }
     }
@@ -65,7 +70,7 @@ public final class SystemdNotify {
         }
     }
 
-    @SuppressWarnings("restricted") // The daemons are started with the right to do so.
+    @SuppressWarnings("restricted") // The daemons are started with native access enabled.
     static MethodHandle function(String name, MemoryLayout result, MemoryLayout... arguments) {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(linker.defaultLookup().findOrThrow(name),

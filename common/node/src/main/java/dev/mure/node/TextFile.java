@@ -9,13 +9,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Text that people typed or saved with whatever editor: in UTF-8, or with the mark at its beginning that says it is UTF-16. */
+/** Reads text files saved by any editor: UTF-8, or UTF-16 with a byte order mark. */
 public final class TextFile {
 
-    /** More than anything that a request takes. */
+    /** Default size limit; larger than any value that a request accepts. */
     public static final int MAX_BYTES = 1 << 20;
 
-    /** The file can be read, but is not text that is understood. Its message goes on after the file's name and a colon. */
+    /**
+     * Thrown when a file is readable but is not supported text. The message is phrased to follow the file name and a
+     * colon.
+     */
     public static final class NotTextException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -26,15 +29,15 @@ public final class TextFile {
 
     private TextFile() {}
 
-    /** The text of a file, without a mark. */
+    /** Returns the text of a file, without its byte order mark. */
     public static String read(Path file) throws IOException {
         return read(file, MAX_BYTES);
     }
 
     /**
-     * The text of a small file, without a mark.
+     * Returns the text of a small file, without its byte order mark.
      *
-     * @param maxBytes with more it is refused
+     * @param maxBytes a larger file is rejected
      */
     public static String read(Path file, int maxBytes) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
@@ -42,7 +45,7 @@ public final class TextFile {
         }
     }
 
-    /** The same of a stream, which is read to its end. */
+    /** Reads a stream to its end and returns its text, without the byte order mark. */
     public static String read(InputStream in, int maxBytes) throws IOException {
         byte[] bytes = in.readNBytes(maxBytes + 1);
         if (bytes.length > maxBytes) {
@@ -51,7 +54,7 @@ public final class TextFile {
         return decode(bytes);
     }
 
-    /** The text that the bytes of a file are. */
+    /** Decodes the bytes of a file. */
     public static String decode(byte[] bytes) throws NotTextException {
         if (startsWith(bytes, 0xEF, 0xBB, 0xBF)) {
             return decode(bytes, 3, StandardCharsets.UTF_8);
@@ -75,7 +78,7 @@ public final class TextFile {
         try {
             return charset.newDecoder().decode(rest).toString();
         } catch (CharacterCodingException e) {
-            // The decoder has stopped where it failed.
+            // The buffer's position is where decoding failed.
             throw notText(bytes, from, rest.position(), "is not in " + charset.name());
         }
     }

@@ -8,19 +8,23 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Why no manager of this machine answers though it has one, and what helps: as it was started, by the package's service or by hand.
+ * Diagnoses why a local manager does not respond, and suggests a fix that depends on whether it runs as the package's
+ * systemd service or was started manually.
  *
- * @param root the file system
+ * @param root the root of the file system
  */
 public record UnresponsiveManager(Path root) {
 
-    /** That of this machine. */
+    /** The instance for this host. */
     public static final UnresponsiveManager HERE = new UnresponsiveManager(Path.of("/"));
 
     private static final String UNIT = "mure-manager.service";
     private static final String START_SERVICE = "its manager does not run: systemctl start mure-manager";
 
-    /** Why the manager of a data directory does not answer; empty if the directory is no manager's, or closed to this user. */
+    /**
+     * Returns why the manager of a data directory does not respond; empty if the directory is not a manager's or is not
+     * accessible to this user.
+     */
     public Optional<String> of(Path dataDir) {
         Path directory = dataDir.toAbsolutePath().normalize();
         if (!Files.exists(directory.resolve(DataDirectory.MANAGER_IDENTITY))) {
@@ -37,14 +41,20 @@ public record UnresponsiveManager(Path root) {
                                 : " --data-dir " + ShellQuoting.quoted(directory.toString())));
     }
 
-    /** The same of the machine's service, for those who may not look into its directory; empty if there is none, or it runs. */
+    /**
+     * Returns the diagnosis for the systemd service, for users who cannot access its data directory; empty if there is
+     * no such service or it is running.
+     */
     public Optional<String> ofService() {
         return isNode() && !Files.exists(root.resolve("run/mure/mure.sock"))
                 ? Optional.of(START_SERVICE)
                 : Optional.empty();
     }
 
-    /** Whether the machine was made a node with its services: 'mure swarm init' and 'join' have them started with the machine. */
+    /**
+     * True if the manager's systemd service is enabled, which 'mure swarm init' and 'join' do when they make this host
+     * a node.
+     */
     public boolean isNode() {
         return Files.exists(root.resolve("etc/systemd/system/multi-user.target.wants").resolve(UNIT),
                 LinkOption.NOFOLLOW_LINKS);

@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * One constraint of a placement: an attribute of a node has a value, or has not. Values are compared ignoring case; an attribute that
- * is missing equals nothing.
+ * A placement constraint: a node attribute must equal, or must not equal, a value. Values are compared ignoring case; a
+ * missing attribute equals no value.
  */
 record Constraint(Attribute attribute, boolean equal, String value) {
 
@@ -19,30 +19,30 @@ record Constraint(Attribute attribute, boolean equal, String value) {
     private static final Pattern VALUE = Pattern.compile("[a-zA-Z0-9:\\-_\\s.*()?+\\[\\]\\\\^$|/]+");
     private static final int LONGEST_SHOWN = 80;
 
-    /** What became of a text that should be a constraint. */
+    /** The result of parsing a constraint. */
     sealed interface Parsed {
 
         record Valid(Constraint constraint) implements Parsed {}
 
         /**
-         * It is none.
+         * The string is not a valid constraint.
          *
-         * @param why one line
+         * @param reason a one-line message
          */
         record Faulty(String why) implements Parsed {}
     }
 
-    /** Something that nodes differ in. */
+    /** A node attribute that a constraint can test. */
     sealed interface Attribute {
 
         Optional<String> of(Node node);
 
-        /** Two values with the same normal form are equal. */
+        /** Normalizes a value for comparison. */
         default String normal(String value) {
             return value.toLowerCase(Locale.ROOT);
         }
 
-        /** Compares a node's value with a constraint's, both in normal form. */
+        /** Compares a node's value with a constraint's value; both are normalized. */
         default boolean matches(String actual, String wanted) {
             return actual.equals(wanted);
         }
@@ -116,7 +116,7 @@ record Constraint(Attribute attribute, boolean equal, String value) {
             this.key = key;
         }
 
-        /** Empty where a node has not told. */
+        /** Returns the attribute's value; an empty string if the node has not reported it. */
         abstract String text(Node node);
 
         @Override
@@ -133,7 +133,7 @@ record Constraint(Attribute attribute, boolean equal, String value) {
         }
     }
 
-    /** Reads {@code KEY==VALUE} or {@code KEY!=VALUE}; blanks around key and value don't count. */
+    /** Parses {@code KEY==VALUE} or {@code KEY!=VALUE}, ignoring whitespace around the key and value. */
     static Parsed parse(String text) {
         for (String operator : OPERATORS) {
             int at = text.indexOf(operator);

@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The constraints of a placement: {@code KEY==VALUE} or {@code KEY!=VALUE}, all of which must hold. Keys are
- * {@code node.id}, {@code node.hostname}, {@code node.ip}, {@code node.role}, {@code node.platform.os}, {@code node.platform.arch} and
- * {@code node.labels.LABEL}; keys and values are compared ignoring case, labels not. A missing label equals nothing.
+ * The constraints of a placement, each {@code KEY==VALUE} or {@code KEY!=VALUE}, all of which must hold. Keys are
+ * {@code node.id}, {@code node.hostname}, {@code node.ip}, {@code node.role}, {@code node.platform.os},
+ * {@code node.platform.arch} and {@code node.labels.LABEL}. Keys and values are compared ignoring case, but label names
+ * are case-sensitive. A missing label equals no value.
  *
- * <p>{@code node.hostname} is the name that {@code node ls} shows under HOSTNAME: that of the machine unless the node was given one.
- * The role of a node with a manager is {@code manager}, of any other {@code worker}.
+ * <p>{@code node.hostname} is the name that {@code node ls} shows under HOSTNAME: the host's name, unless the node was
+ * given its own. The role is {@code manager} for a node that runs a manager, and {@code worker} otherwise.
  */
 public final class Constraints {
 
-    /** Empty if one of them can't be parsed. */
+    /** Empty if any constraint cannot be parsed. */
     private final Optional<List<Constraint>> all;
 
     private final List<String> texts;
@@ -39,23 +40,23 @@ public final class Constraints {
         return new Constraints(Optional.of(all), placement.getConstraintsList());
     }
 
-    /** Whether all constraints hold for the node; one that can't be parsed holds nowhere. */
+    /** True if the node satisfies all constraints. No node satisfies a constraint that cannot be parsed. */
     public boolean metBy(Node node) {
         return all.isPresent() && all.get().stream().allMatch(constraint -> constraint.met(node));
     }
 
-    /** The first that does not hold for the node, as the user wrote it. */
+    /** Returns the first constraint that the node does not satisfy, as the user wrote it. */
     public Optional<String> unmetBy(Node node) {
         return texts.stream().filter(text -> !met(Placement.newBuilder().addConstraints(text).build(), node))
                 .findFirst();
     }
 
-    /** Whether all constraints hold for the node; one that can't be parsed holds nowhere. */
+    /** True if the node satisfies all constraints. No node satisfies a constraint that cannot be parsed. */
     public static boolean met(Placement placement, Node node) {
         return of(placement).metBy(node);
     }
 
-    /** What is wrong with the text of one constraint, in one line that quotes it; empty if nothing is. */
+    /** Returns a one-line error that quotes the constraint; empty if the constraint is valid. */
     public static Optional<String> fault(String text) {
         return switch (Constraint.parse(text)) {
             case Constraint.Parsed.Valid _ -> Optional.empty();

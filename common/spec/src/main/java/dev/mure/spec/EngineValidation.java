@@ -14,11 +14,13 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Checks what a task asks of its engine and of the kernel: names, rights, limits, logs. */
+/**
+ * Validates the task settings that the engine and the kernel apply: name resolution, capabilities, limits and logging.
+ */
 final class EngineValidation {
 
     private static final int MOST_OOM_SCORE = 1000;
-    /** What the engine puts in for it is the address of the node. */
+    /** A placeholder that the engine replaces with the host's address. */
     private static final String NODES_OWN = "host-gateway";
     private static final Pattern HOST = Pattern.compile("(\\S+)((?: +[A-Za-z0-9._-]+)+)");
     private static final Pattern DOMAIN = Pattern.compile("\\.|[A-Za-z0-9_-]+(?:\\.[A-Za-z0-9_-]+)*+\\.?");
@@ -86,13 +88,16 @@ final class EngineValidation {
         }
     }
 
-    /** With any {@code ndots}, engines forward no query for a name without a dot, and those of services have none. */
+    /**
+     * True if the DNS option would break service discovery. With any {@code ndots}, engines do not forward queries for
+     * names without a dot, and service names have none.
+     */
     static boolean hidesServices(String dnsOption, TaskSpec task) {
         return dnsOption.startsWith("ndots")
                 && !task.getNetworksList().stream().allMatch(network -> BuiltInNetworks.contains(network.getTarget()));
     }
 
-    /** Engines take these names in any case, with or without their prefix. */
+    /** Engines accept these names in any case, with or without the prefix. */
     private static void checkCapabilities(List<String> names, ProblemCollector check) {
         for (String name : names) {
             String upper = name.toUpperCase(Locale.ROOT);

@@ -9,11 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a task of a service could be like, to see whether its spec is possible.
+ * A service's task spec with its templates rendered for a sample task, so that the spec can be validated.
  *
- * @param leftAsWritten
- *            a line for each value that says something of its task and can't be filled in. Programs have templates of their own, so that may be
- *            right
+ * @param unrendered a warning for each value that references the task but cannot be rendered. That is not an error,
+ *     because applications have their own templates
  */
 public record ExampleTask(TaskSpec spec, List<String> leftAsWritten) {
 

@@ -13,12 +13,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Where a task finds its secrets and configs: defaults and checks. */
+/** Applies defaults to, and validates, the targets of a task's secrets and configs. */
 final class FileTargets {
 
     private static final String SECRETS = "/run/secrets";
     private static final String ROOT = "";
-    /** An absolute one, of names that are none of the empty one, {@code .} and {@code ..}. */
+    /** An absolute path in which no segment is empty, {@code .} or {@code ..}. */
     private static final Pattern PATH = Pattern.compile("(/(?!\\.{1,2}(/|$))[^/\0]+)+");
     private static final int READABLE = 0444;
     private static final int MAX_MODE = 0777;
@@ -33,7 +33,7 @@ final class FileTargets {
 
     private FileTargets() {}
 
-    /** Sorted, since two specs that mean the same must be equal. */
+    /** Applies defaults and sorts the secrets, because equivalent specs must be equal. */
     static List<SecretReference> completeSecrets(List<SecretReference> secrets) {
         return secrets.stream().map(FileTargets::complete).sorted(SECRET_ORDER).toList();
     }

@@ -2,7 +2,7 @@ package dev.mure.spec;
 
 import dev.mure.v1.GenericResource;
 
-/** Reads both forms of a generic resource alike: a named one counts as one of its kind. */
+/** Reads both forms of a generic resource uniformly: a named resource counts as one unit of its kind. */
 public final class GenericResourceKind {
 
     private GenericResourceKind() {}

@@ -3,12 +3,12 @@ package dev.mure.spec;
 import java.util.regex.Pattern;
 
 /**
- * The grammar of image references that Docker's engine and registries use: {@code [host[:port]/]path[:tag][@digest]}. Quantifiers
- * that could back-track without bound are possessive or follow a fixed character.
+ * The grammar of image references that Docker's engine and registries use: {@code [host[:port]/]path[:tag][@digest]}.
+ * Quantifiers that could backtrack without bound are possessive or follow a fixed character.
  */
 final class ImageReference {
 
-    /** Registries refuse longer repository names. */
+    /** Registries reject longer repository names. */
     private static final int MAX_NAME = 255;
 
     private static final String DOMAIN_COMPONENT = "[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?";
@@ -20,7 +20,7 @@ final class ImageReference {
                     + PATH_COMPONENT + ")*+)"
                     + "(?::[\\w][\\w.-]{0,127})?"
                     + "(?:@[A-Za-z][A-Za-z0-9]*+(?:[-_+.][A-Za-z][A-Za-z0-9]*+)*+:[0-9a-fA-F]{32,})?");
-    /** Reads like the id of an image on one machine, which no other machine could pull. */
+    /** Matches a local image id, which other hosts could not pull. */
     private static final Pattern BARE_ID = Pattern.compile("[a-f0-9]{64}");
     private static final int MAX_LENGTH = 1024;
 

@@ -1,6 +1,9 @@
 package dev.mure.spec;
 
-/** A spec, or a part of one, asks for what there can't be. The message is one line for a person: what, where, what to do. */
+/**
+ * Thrown when a spec, or a part of one, is invalid. The human-readable one-line message states the problem, its
+ * location and the fix.
+ */
 public final class InvalidSpecException extends Exception {
 
     private static final long serialVersionUID = 1L;

@@ -5,13 +5,13 @@ import dev.mure.v1.Node;
 import java.util.List;
 import java.util.Optional;
 
-/** A label of a node or of its engine, as constraints and placement preferences name it. */
+/** A node label or engine label, as referenced by constraints and placement preferences. */
 public record LabelKey(boolean ofEngine, String name) {
 
     private static final String NODE = "node.labels.";
     private static final String ENGINE = "engine.labels.";
 
-    /** Reads {@code node.labels.NAME} or {@code engine.labels.NAME}. The prefix may be in any case. */
+    /** Parses {@code node.labels.NAME} or {@code engine.labels.NAME}. The prefix is case-insensitive. */
     public static Optional<LabelKey> parse(String text) {
         return after(NODE, text).map(name -> new LabelKey(false, name))
                 .or(() -> after(ENGINE, text).map(name -> new LabelKey(true, name)));

@@ -6,7 +6,10 @@ import dev.mure.v1.TmpfsOptions;
 import dev.mure.v1.VolumeDriver;
 import dev.mure.v1.VolumeOptions;
 
-/** The complete form of a mount: two that mean the same must be equal, or an update would replace tasks for nothing. */
+/**
+ * Applies defaults to a mount and normalizes it. Equivalent mounts must be equal, otherwise an update would replace
+ * tasks needlessly.
+ */
 final class MountDefaults {
 
     private MountDefaults() {}

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** A mount on one line, as people write it: {@code type=volume,source=data,target=/data}. */
+/** Formats a mount on one line, in the syntax of {@code --mount}: {@code type=volume,source=data,target=/data}. */
 public final class MountText {
 
     private MountText() {}
@@ -33,7 +33,7 @@ public final class MountText {
         return fields.stream().map(MountText::field).collect(Collectors.joining(","));
     }
 
-    /** As a line of CSV has it. */
+    /** Quotes a field as in CSV, if necessary. */
     private static String field(String text) {
         return text.contains(",") || text.contains("\"") ? '"' + text.replace("\"", "\"\"") + '"' : text;
     }

@@ -13,10 +13,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks what a container is to see of disks: all that an engine would refuse only when a task is made. */
+/** Validates a container's mounts, to catch the errors that an engine would report only when a task is created. */
 final class MountValidation {
 
-    /** The engine's rule. */
+    /** The engine's rule for volume names. */
     private static final Pattern VOLUME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}");
     private static final int MAX_MODE = 0b111_111_111_111;
 
@@ -118,7 +118,7 @@ final class MountValidation {
         return check.named("mount " + quoted(mount.getTarget()));
     }
 
-    /** However many slashes it is written with. */
+    /** Normalizes a target, ignoring redundant slashes and {@code .} segments. */
     private static String place(String target) {
         return "/" + parts(target).stream().collect(Collectors.joining("/"));
     }

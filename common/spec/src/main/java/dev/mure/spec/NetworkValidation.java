@@ -17,17 +17,17 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** The networks of a service, and how it is found there: defaults and checks. */
+/** Applies defaults to, and validates, a service's network attachments and endpoint. */
 final class NetworkValidation {
 
     private static final Pattern ALIAS = Pattern.compile("(?=.{1,253}$)[a-zA-Z0-9](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9])?"
             + "(?:\\.[a-zA-Z0-9](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9])?)*");
-    /** Before any name of a service, it leads to the addresses of its tasks. */
+    /** Prefixed to a service name, resolves to the addresses of the service's tasks. */
     private static final String TASKS = "tasks.";
 
     private NetworkValidation() {}
 
-    /** Sorted, since two specs that mean the same must be equal. */
+    /** Sorts the attachments and their aliases, because equivalent specs must be equal. */
     static List<NetworkAttachment> complete(List<NetworkAttachment> networks) {
         return networks.stream()
                 .map(network -> network.toBuilder()

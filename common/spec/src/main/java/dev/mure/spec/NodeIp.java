@@ -6,12 +6,12 @@ import dev.mure.v1.Node;
 import java.net.InetAddress;
 import java.util.Optional;
 
-/** The address of a node, as Docker's API shows it and the constraint {@code node.ip} compares it. */
+/** Determines a node's IP address, as shown by Docker's API and compared by the {@code node.ip} constraint. */
 public final class NodeIp {
 
     private NodeIp() {}
 
-    /** Returns the host that the node advertises, or an empty text if it accepts no connections. */
+    /** Returns the host that the node advertises, or an empty string if the node accepts no connections. */
     public static String of(Node node) {
         String address =
                 node.hasManager() ? node.getManager().getGrpcAddress() : node.getDescription().getTrafficAddress();
@@ -22,7 +22,9 @@ public final class NodeIp {
         return NodeAddress.isIp(text) || AddressRange.parse(text).isPresent();
     }
 
-    /** Tells whether a node's address is the wanted one, or in the wanted range. A host name matches nothing. */
+    /**
+     * True if a node's address equals the expected address or lies in the expected range. A host name never matches.
+     */
     static boolean matches(String actual, String wanted) {
         Optional<AddressRange> range = AddressRange.parse(wanted);
         if (range.isPresent()) {

@@ -18,12 +18,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Checks networks, secrets and configs before they are stored. No message reveals the content of a secret. */
+/** Validates networks, secrets and configs before they are stored. No message reveals the content of a secret. */
 public final class ObjectValidation {
 
     private static final Pattern NETWORK_NAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9_.-]{0,61}[a-zA-Z0-9])?");
     private static final Pattern FILE_NAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9_.-]{0,62}[a-zA-Z0-9])?");
-    /** Networks that every Docker engine has, or creates by itself. */
+    /** Networks that every Docker engine has or creates automatically. */
     private static final Set<String> OF_DOCKER = Set.of("host", "none", "bridge", "ingress", "docker_gwbridge");
     private static final int SHORTEST_PREFIX = 8;
 

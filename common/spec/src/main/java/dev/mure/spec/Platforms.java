@@ -15,19 +15,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The platforms on which a service's tasks can run. A node must run one from each list, natively or by emulation; an empty list allows any
- * node.
+ * The platforms on which a service's tasks can run. A node must support one from each list, natively or by emulation;
+ * an empty list allows any node.
  *
- * @param ofPlacement those that the spec asks for
- * @param ofImage those that the image was built for
+ * @param placementPlatforms the platforms that the spec requests
+ * @param imagePlatforms the platforms that the image was built for
  */
 public record Platforms(List<ImagePlatform> ofPlacement, List<ImagePlatform> ofImage) {
 
     public static final Platforms ANY = new Platforms(List.of(), List.of());
 
-    /** 64-bit processors also run the programs of their 32-bit predecessors. */
+    /** 64-bit processors also run executables for their 32-bit predecessors. */
     private static final Map<String, String> PREDECESSOR = Map.of("amd64", "386", "arm64", "arm");
-    /** The placeholder in the entries of an index that hold attestations instead of an image. */
+    /** The placeholder architecture of image index entries that hold attestations instead of an image. */
     private static final String UNKNOWN = "unknown";
 
     public static Platforms of(Revision revision) {
@@ -42,7 +42,7 @@ public record Platforms(List<ImagePlatform> ofPlacement, List<ImagePlatform> ofI
         return runsOneOf(ofPlacement, node.getDescription()) && runsImage(node.getDescription());
     }
 
-    /** The requirement that the node does not meet, for example {@code the image is for linux/arm64}. */
+    /** Returns the requirement that the node does not meet, for example {@code the image is for linux/arm64}. */
     public Optional<String> unmetBy(Node node) {
         if (!runsImage(node.getDescription())) {
             return Optional.of("the image is for " + names(ofImage));
@@ -50,20 +50,20 @@ public record Platforms(List<ImagePlatform> ofPlacement, List<ImagePlatform> ofI
         return metBy(node) ? Optional.empty() : Optional.of("the service is for " + names(ofPlacement));
     }
 
-    /** The native platforms of nodes, for example {@code linux/amd64, linux/arm64}. */
+    /** Formats the native platforms of nodes, for example {@code linux/amd64, linux/arm64}. */
     public static String ofNodes(Collection<Node> nodes) {
         return join(nodes.stream().map(node -> name(node.getDescription().getOs(),
                 node.getDescription().getArchitecture())));
     }
 
-    /** For example {@code linux/amd64, linux/arm64}. */
+    /** Formats platforms, for example {@code linux/amd64, linux/arm64}. */
     public static String names(Collection<ImagePlatform> platforms) {
         return join(platforms.stream()
                 .filter(platform -> !platform.getArchitecture().equals(UNKNOWN))
                 .map(platform -> name(platform.getOs(), platform.getArchitecture())));
     }
 
-    /** The process runtime does not use the images of registries and engines. */
+    /** Always true for the process runtime, which does not use container images. */
     private boolean runsImage(NodeDescription node) {
         return node.getRuntime().equals("process") || runsOneOf(ofImage, node);
     }

@@ -9,16 +9,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The ports that services publish. As in Docker, an ingress port excludes every other use of its number, while services may share a host-mode
- * port: the scheduler keeps their tasks apart.
+ * Tracks the ports that services publish. As in Docker, an ingress port excludes every other use of its number, whereas
+ * services may share a host-mode port because the scheduler keeps their tasks apart.
  */
 public final class PortClaims {
 
     /**
-     * A port that another service has.
+     * A port that another service already publishes.
      *
-     * @param holder name of that service
-     * @param text in Docker's words
+     * @param holder the name of that service
+     * @param message the error message, in Docker's wording
      */
     public record Conflict(int number, String holder, String text) {}
 
@@ -36,13 +36,13 @@ public final class PortClaims {
         hostPorts.forEach(port -> host.put(Port.of(port.getProtocol(), port.getPublishedPort()), service));
     }
 
-    /** Tells whether any service publishes the port, in either mode. */
+    /** True if any service publishes the port, in either mode. */
     public boolean contains(PortConfig.Protocol protocol, int number) {
         Port port = Port.of(protocol, number);
         return ingress.containsKey(port) || host.containsKey(port);
     }
 
-    /** Returns the conflicts that a further service with these ports would have. */
+    /** Returns the conflicts that an additional service with these ports would have. */
     public List<Conflict> conflicts(List<IngressPort> ingressPorts, List<PortConfig> hostPorts) {
         Stream<Optional<Conflict>> ofHost = hostPorts.stream()
                 .map(port -> Port.of(port.getProtocol(), port.getPublishedPort()))

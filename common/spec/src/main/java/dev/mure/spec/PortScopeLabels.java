@@ -9,15 +9,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Labels that say where a published port is open, for clients that can't: those of Docker drop an address before they send it. */
+/**
+ * Labels that restrict a published port to an address or interface. They exist for Docker clients, which drop the
+ * address from a port before sending it.
+ */
 public final class PortScopeLabels {
 
-    /** The published port follows. */
+    /** Followed by the published port number. */
     private static final String PREFIX = "mure.only-at.";
 
     private PortScopeLabels() {}
 
-    /** The ports of a service, with what its labels say. A port that names a place itself keeps it. */
+    /**
+     * Returns the service's ingress ports with the scopes from its labels applied. A port's own scope takes precedence.
+     */
     static List<IngressPort> apply(ServiceSpec spec) {
         Map<String, String> places = places(spec);
         return spec.getEndpoint().getPortsList().stream()
@@ -27,7 +32,7 @@ public final class PortScopeLabels {
                 .toList();
     }
 
-    /** The spec as if its ports had nothing from its labels, so that other labels can say something else. */
+    /** Returns the spec without the port scopes that came from its labels, so that changed labels can take effect. */
     public static ServiceSpec without(ServiceSpec spec) {
         Map<String, String> places = places(spec);
         if (places.isEmpty()) {
@@ -48,7 +53,9 @@ public final class PortScopeLabels {
                 .collect(Collectors.toMap(Label::getKey, Label::getValue, (first, _) -> first));
     }
 
-    /** Nobody is to believe that a port is closed because its number is wrong. */
+    /**
+     * Rejects a label for a port that is not published, so that a mistyped number does not leave a port open unnoticed.
+     */
     static void check(ServiceSpec spec, ProblemCollector check) {
         for (Label label : spec.getLabelsList()) {
             String key = label.getKey();

@@ -11,15 +11,15 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Checks the published ports of a service: those on every node and those on the nodes of its tasks. */
+/** Validates a service's published ports, in both ingress and host mode. */
 final class PortValidation {
 
     private static final int MAX_PORT = 65_535;
     private static final String BYTE = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
     private static final Pattern IPV4 = Pattern.compile(BYTE + "(?:\\." + BYTE + "){3}");
-    /** Whoever opens the port reads it exactly. */
+    /** Only a rough check; the node that opens the port parses the address strictly. */
     private static final Pattern IPV6 = Pattern.compile("(?=.*:.*:)[0-9a-fA-F:.]{2,45}");
-    /** The kernel's rule, but for names that can't be told from an address. */
+    /** The kernel's rule for interface names, excluding names that could be mistaken for an address. */
     private static final Pattern INTERFACE = Pattern.compile("(?=.*[^0-9.])[^\\s/:\\p{Cntrl}]{1,15}");
 
     private final Set<String> published = new HashSet<>();

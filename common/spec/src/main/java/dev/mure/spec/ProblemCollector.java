@@ -17,10 +17,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Collects the problems of a spec. Each instance points at one place; derived instances share its list. */
+/** Collects the problems of a spec. Each instance is scoped to one location; derived instances share the same list. */
 final class ProblemCollector {
 
-    /** Longer waits are mistakes, and sums of shorter ones can't overflow a clock in milliseconds. */
+    /** Longer durations are certainly mistakes, and sums of shorter ones cannot overflow a millisecond clock. */
     private static final Duration MAX_DURATION = Durations.fromDays(3650);
 
     private final List<SpecProblem> problems;
@@ -51,35 +51,35 @@ final class ProblemCollector {
         }
     }
 
-    /** Points at a whole object. */
+    /** Returns a collector scoped to a whole object. */
     ProblemCollector object(Kind kind, String name) {
         return new ProblemCollector(problems, syntax, new Location(kind, name, "", ""), "");
     }
 
-    /** Points at a field below this place, which the command line calls {@code flag}. */
+    /** Returns a collector scoped to a nested field, which the CLI calls {@code flag}. */
     ProblemCollector field(String field, String flag) {
         String path = location.field().isEmpty() ? field : location.field() + '.' + field;
         return new ProblemCollector(problems, syntax, new Location(location.kind(), location.name(), path, location.entry()),
                 flag);
     }
 
-    /** Points at a field below this place that has no flag of its own. */
+    /** Returns a collector scoped to a nested field that has no flag of its own. */
     ProblemCollector field(String field) {
         return field(field, "");
     }
 
-    /** Points at an element of this list. */
+    /** Returns a collector scoped to an element of this list. */
     ProblemCollector entry(Object entry) {
         return new ProblemCollector(problems, syntax,
                 new Location(location.kind(), location.name(), location.field(), entry.toString()), subject);
     }
 
-    /** Points at the same place under another name. */
+    /** Returns a collector for the same location with a different subject in its messages. */
     ProblemCollector named(String otherSubject) {
         return new ProblemCollector(problems, syntax, location, otherSubject);
     }
 
-    /** Chooses between the two spellings of a setting. */
+    /** Returns the spelling of a setting for the current syntax: CLI flags or compose file. */
     String term(String inFlags, String inCompose) {
         return syntax == Syntax.FLAGS ? inFlags : inCompose;
     }
@@ -130,9 +130,9 @@ final class ProblemCollector {
     }
 
     /**
-     * Checks a number of slots that is given.
+     * Validates a number of slots, which must be set.
      *
-     * @param least the smallest count allowed; a percentage is at least 1 in any case
+     * @param min the smallest allowed count; a percentage must always be at least 1
      */
     boolean share(Share share, int least) {
         int count = share.getCount();
@@ -147,7 +147,7 @@ final class ProblemCollector {
         };
     }
 
-    /** The kernel ends strings at NUL: the rest would be lost silently. */
+    /** Rejects strings that contain NUL, because the kernel would silently truncate them there. */
     boolean texts(List<String> texts) {
         List<String> truncated = texts.stream().filter(text -> text.indexOf('\0') >= 0).toList();
         truncated.forEach(text -> fail(quoted(text) + " holds a NUL character"));

@@ -7,10 +7,13 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** Checks the limits that hold for every request to the Control API: its size, and the length of each list and text in it. */
+/**
+ * Enforces the limits that apply to every Control API request: its total size, and the length of each list and string
+ * in it.
+ */
 public final class RequestSizes {
 
-    /** Nothing in a message can have more elements, or longer texts, than the message has bytes. */
+    /** A message of at most this size cannot exceed the limit on list length or string length. */
     private static final int HARMLESS_BYTES = Math.min(SpecLimits.ELEMENTS, SpecLimits.TEXT_BYTES);
 
     private RequestSizes() {}
@@ -56,7 +59,7 @@ public final class RequestSizes {
         }
     }
 
-    /** A character has at most three bytes per UTF-16 unit, so most texts need not be looked at. */
+    /** A UTF-16 code unit takes at most three bytes in UTF-8, so most strings need not be encoded. */
     private static boolean isTooLong(String text) {
         return text.length() > SpecLimits.TEXT_BYTES / 3
                 && text.getBytes(StandardCharsets.UTF_8).length > SpecLimits.TEXT_BYTES;

@@ -5,7 +5,10 @@ import dev.mure.v1.ContainerSpecOrBuilder;
 import dev.mure.v1.Mount;
 import java.util.List;
 
-/** The size of a container's /dev/shm. A spec states it as a tmpfs mount, which is also the only way in Docker's API of services. */
+/**
+ * Reads and sets the size of a container's /dev/shm. A spec expresses it as a tmpfs mount, which is also the only
+ * option in Docker's service API.
+ */
 public final class SharedMemory {
 
     private static final String PATH = "/dev/shm";
@@ -13,7 +16,7 @@ public final class SharedMemory {
 
     private SharedMemory() {}
 
-    /** Returns the size in bytes that the spec asks for, or else the engine's default. */
+    /** Returns the size in bytes that the spec requests, otherwise the engine's default. */
     public static long size(ContainerSpecOrBuilder container) {
         return container.getMountsList().stream()
                 .filter(SharedMemory::isMount)
@@ -23,7 +26,7 @@ public final class SharedMemory {
                 .orElse(ENGINE_DEFAULT_BYTES);
     }
 
-    /** Sets the size, and keeps the other options of an existing tmpfs. 0 restores the engine's default. */
+    /** Sets the size, preserving the other options of an existing tmpfs mount. 0 restores the engine's default. */
     public static void resize(ContainerSpec.Builder container, long bytes) {
         List<Mount> mounts = container.getMountsList();
         int at = 0;

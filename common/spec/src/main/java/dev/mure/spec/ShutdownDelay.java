@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Computes the shutdown delay of a service: the one in its spec, else a default that follows from its labels. The
+ * Computes the shutdown delay of a service: the value in its spec, otherwise a default derived from its labels. The
  * default is never stored, so clients read back the spec that they sent.
  */
 public final class ShutdownDelay {
@@ -18,7 +18,9 @@ public final class ShutdownDelay {
     /** Traefik polls every 15 s, and may take 2 s more to apply the result. */
     public static final long POLLING_PROXY_MILLIS = 20_000;
 
-    /** The forms of caddy-docker-proxy: {@code caddy}, {@code caddy.reverse_proxy}, {@code caddy_1.tls}. */
+    /**
+     * Matches the label keys of caddy-docker-proxy: {@code caddy}, {@code caddy.reverse_proxy}, {@code caddy_1.tls}.
+     */
     private static final Pattern CADDY = Pattern.compile("caddy(_\\d+)?(\\..*)?");
     /** Booleans as Go parses them, in lower case. */
     private static final Set<String> TRUE = Set.of("true", "t", "1");
@@ -30,7 +32,7 @@ public final class ShutdownDelay {
         return millis(service.getEndpoint(), service.getLabelsList());
     }
 
-    /** The same from the parts of a spec; the labels are the service's, not its containers'. */
+    /** Computes the delay from the parts of a spec. The labels are the service's, not its containers'. */
     public static long millis(EndpointSpec endpoint, List<Label> labels) {
         if (endpoint.hasShutdownDelay()) {
             return Durations.toMillis(endpoint.getShutdownDelay());

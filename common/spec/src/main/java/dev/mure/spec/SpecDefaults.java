@@ -24,7 +24,10 @@ import dev.mure.v1.UpdateConfig;
 import java.util.Comparator;
 import java.util.List;
 
-/** Completes a valid spec with the defaults that {@code spec.proto} names, so that no reader of a stored spec has to know one. */
+/**
+ * Completes a valid spec with the defaults documented in {@code spec.proto}, so that readers of a stored spec never
+ * have to apply defaults.
+ */
 public final class SpecDefaults {
 
     private static final Duration STOP_GRACE = Durations.fromSeconds(10);
@@ -84,8 +87,8 @@ public final class SpecDefaults {
     }
 
     /**
-     * Completes what takes the place of a spec. An image that it only calls by another name keeps the stored one, so that nothing
-     * changes.
+     * Completes a spec that replaces an earlier one. If the image reference is only spelled differently, the stored
+     * spelling is kept, so that the spec does not change.
      */
     public static ServiceSpec complete(ServiceSpec spec, ServiceSpec before) {
         ServiceSpec.Builder full = complete(spec).toBuilder();
@@ -172,7 +175,10 @@ public final class SpecDefaults {
         return full.build();
     }
 
-    /** Of a check of the service's own. What keeps the image's check keeps its times as well where it names none. */
+    /**
+     * Completes a health check that has its own command. A check inherited from the image is not completed, because it
+     * also inherits the image's timings where it sets none.
+     */
     private static HealthConfig complete(HealthConfig health) {
         return health.toBuilder()
                 .setInterval(orDefault(health.getInterval(), HEALTH_INTERVAL))
@@ -204,7 +210,9 @@ public final class SpecDefaults {
                 : port;
     }
 
-    /** An empty part says the same as an absent one, and two task specs that mean the same must be equal. */
+    /**
+     * Clears empty nested messages, because they are equivalent to absent ones and equivalent task specs must be equal.
+     */
     private static Resources withoutEmptyParts(Resources resources) {
         Resources.Builder full = resources.toBuilder();
         if (resources.getLimits().equals(ResourceAmounts.getDefaultInstance())) {
@@ -237,7 +245,7 @@ public final class SpecDefaults {
         return full.build();
     }
 
-    /** Says 0 where it means the default as the default. */
+    /** Replaces each 0 that stands for the default with the default value. */
     public static SetRollout complete(SetRollout changes) {
         SetRollout.Builder full = changes.toBuilder();
         if (changes.hasMonitor()) {

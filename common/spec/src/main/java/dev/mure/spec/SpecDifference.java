@@ -23,12 +23,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** What differs between two specs, field by field: {@code task.container.image: redis:3.0.6 -> redis:3.0.7}. */
+/**
+ * Computes the field-by-field differences between two specs: {@code task.container.image: redis:3.0.6 -> redis:3.0.7}.
+ */
 public final class SpecDifference {
 
     private static final String NOTHING = "(none)";
     private static final int MAX_TEXT = 200;
-    /** Characters shown before the first difference of values that are too long to show whole. */
+    /** Number of characters shown before the first difference in values that are too long to show in full. */
     private static final int CONTEXT = 40;
 
     private final List<Difference> found = new ArrayList<>();
@@ -41,7 +43,7 @@ public final class SpecDifference {
         return List.copyOf(difference.found);
     }
 
-    /** For people. */
+    /** Formats a difference as a human-readable line. */
     public static String line(Difference difference) {
         return difference.getField() + ": " + (difference.hasBefore() ? difference.getBefore() : NOTHING) + " -> "
                 + (difference.hasAfter() ? difference.getAfter() : NOTHING);
@@ -68,7 +70,7 @@ public final class SpecDifference {
         }
     }
 
-    /** Labels and environment variables differ key by key, other lists as a whole. */
+    /** Compares labels and environment variables key by key, and other lists as a whole. */
     private void compareLists(String path, List<?> before, List<?> after) {
         List<?> any = before.isEmpty() ? after : before;
         boolean keyed = any.getFirst() instanceof Label || path.endsWith(".env");
@@ -116,7 +118,7 @@ public final class SpecDifference {
         }
     }
 
-    /** Returns the index from which two different texts are shown, so that their first difference is in view. */
+    /** Returns the index from which to show two different strings, so that their first difference is visible. */
     private static int excerptStart(String before, String after) {
         if (Math.max(before.length(), after.length()) <= MAX_TEXT) {
             return 0;
@@ -170,7 +172,7 @@ public final class SpecDifference {
         };
     }
 
-    /** With the beginning of the version's id, as lists show it. */
+    /** Formats a secret or config with the short id of its version, as listings show it. */
     private static String file(String name, String id) {
         return name + '@' + id.substring(0, Math.min(12, id.length()));
     }

@@ -3,31 +3,37 @@ package dev.mure.spec;
 /** Size limits of requests and specs, which clients can check too. Each is listed in docs/developers/limits.md. */
 public final class SpecLimits {
 
-    /** Bytes of a request to the Control API. */
+    /** Maximum size of a Control API request, in bytes. */
     public static final int REQUEST_BYTES = 1 << 20;
-    /** Labels of one object. */
+    /** Maximum number of labels per object. */
     public static final int LABELS = 250;
-    /** Characters of a label's key. */
+    /** Maximum length of a label key, in characters. */
     public static final int LABEL_KEY = 256;
-    /** Characters of a label's value. */
+    /** Maximum length of a label value, in characters. */
     public static final int LABEL_VALUE = 4_096;
-    /** Constraints of a service. */
+    /** Maximum number of constraints per service. */
     public static final int CONSTRAINTS = 100;
-    /** Bytes of a secret. */
+    /** Maximum size of a secret, in bytes. */
     public static final int SECRET_BYTES = 500 << 10;
-    /** Bytes of a config. */
+    /** Maximum size of a config, in bytes. */
     public static final int CONFIG_BYTES = 1_000 << 10;
-    /** Bytes of the specs of all services of a stack: one entry of the log holds what they are to be, and twice what they were. */
+    /**
+     * Maximum total size of a stack's service specs, in bytes. A single log entry holds the desired specs and two
+     * copies of the previous ones.
+     */
     public static final int STACK_BYTES = 256 << 10;
-    /** Mounts of a service. */
+    /** Maximum number of mounts per service. */
     public static final int MOUNTS = 100;
-    /** Networks of a service. */
+    /** Maximum number of networks per service. */
     public static final int NETWORKS = 50;
-    /** Stages at which an update pauses. */
+    /** Maximum number of stages at which an update pauses. */
     public static final int STAGES = 100;
-    /** Elements of any list in a request to the Control API. */
+    /** Maximum number of elements of any list in a Control API request. */
     public static final int ELEMENTS = 1_000;
-    /** UTF-8 bytes of any text in a request to the Control API: the kernel's limit for an argument or variable. */
+    /**
+     * Maximum size of any string in a Control API request, in UTF-8 bytes. This is the kernel's limit for an argument
+     * or environment variable.
+     */
     public static final int TEXT_BYTES = 128 << 10;
 
     private SpecLimits() {}

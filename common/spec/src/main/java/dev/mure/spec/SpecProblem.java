@@ -1,14 +1,14 @@
 package dev.mure.spec;
 
 /**
- * An error or a warning about one place of a spec.
+ * An error or warning about one location in a spec.
  *
- * @param subject the place as the command line names it, usually a flag; empty if the text names it
- * @param text the fault and its fix
+ * @param subject the location as the CLI names it, usually a flag; empty if the text names it
+ * @param text the problem and its fix
  */
 public record SpecProblem(Severity severity, Location location, String subject, String text) {
 
-    /** Errors refuse the spec; warnings do not. */
+    /** An error causes the spec to be rejected; a warning does not. */
     public enum Severity {
         ERROR, WARNING
     }
@@ -18,17 +18,19 @@ public record SpecProblem(Severity severity, Location location, String subject, 
         STACK, SERVICE, NETWORK, SECRET, CONFIG
     }
 
-    /** The notation in which advice names settings. */
+    /** The notation in which messages refer to settings. */
     public enum Syntax {
         FLAGS, COMPOSE
     }
 
     /**
-     * A place in a spec.
+     * A location in a spec.
      *
-     * @param name of the object
-     * @param field path of schema names within the object, such as {@code task.container.env}; empty for the whole object
-     * @param entry identifies an element if the field is a list: its key, target, port number or whole text; else empty
+     * @param name the name of the object
+     * @param field the path of schema names within the object, such as {@code task.container.env}; empty for the whole
+     *     object
+     * @param entry identifies an element if the field is a list: its key, target, port number or whole value; otherwise
+     *     empty
      */
     public record Location(Kind kind, String name, String field, String entry) {}
 
@@ -36,7 +38,7 @@ public record SpecProblem(Severity severity, Location location, String subject, 
         return severity == Severity.ERROR;
     }
 
-    /** Returns the line for users of the command line and the APIs. */
+    /** Returns the one-line message for users of the CLI and the APIs. */
     public String message() {
         return subject.isEmpty() ? text : subject + ": " + text;
     }

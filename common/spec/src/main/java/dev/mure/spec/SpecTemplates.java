@@ -13,7 +13,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds and replaces the values of a spec that may hold Go templates: variables, the host name and mounts. */
+/**
+ * Finds and replaces the values of a spec that may contain Go templates: environment variables, the host name and
+ * mounts.
+ */
 public final class SpecTemplates {
 
     private SpecTemplates() {}
@@ -36,7 +39,7 @@ public final class SpecTemplates {
                         .map(Label::getValue));
     }
 
-    /** Returns the spec with each of those values mapped. */
+    /** Returns the spec with the mapper applied to every value that may contain a template. */
     public static TaskSpec with(TaskSpec spec, UnaryOperator<String> value) {
         if (values(spec.getContainer()).noneMatch(TaskTemplate::isValue)) {
             return spec;

@@ -8,7 +8,10 @@ import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Checks what a user asks for, before defaults are filled in. Each fault is one line that says what, where and what to do. */
+/**
+ * Validates a service spec as the user sent it, before defaults are applied. Each problem is one line that states the
+ * problem, its location and the fix.
+ */
 public final class SpecValidation {
 
     public static final int MAX_REPLICAS = 100_000;
@@ -19,15 +22,15 @@ public final class SpecValidation {
     private SpecValidation() {}
 
     /**
-     * Checks a whole spec.
+     * Validates a whole spec.
      *
-     * @throws InvalidSpecException with the first fault found
+     * @throws InvalidSpecException for the first error found
      */
     public static void check(ServiceSpec spec) throws InvalidSpecException {
         ProblemCollector.enforce(check -> check(spec, check));
     }
 
-    /** Returns a line for each setting that is accepted but may not do what its author expects. */
+    /** Returns a line for each setting that is accepted but may not behave as its author expects. */
     public static List<String> warnings(ServiceSpec spec) {
         return ProblemCollector.collect(Syntax.FLAGS, check -> check(spec, check)).stream()
                 .filter(problem -> !problem.isError()).map(SpecProblem::message).toList();
@@ -92,13 +95,13 @@ public final class SpecValidation {
         ProblemCollector.enforce(check -> check.named(where).labels(labels));
     }
 
-    /** Returns a name as it is, or quoted if it could be misread. */
+    /** Returns a name unchanged, or quoted if it could be misread. */
     public static String plain(String name) {
         String quoted = quoted(name);
         return quoted.equals('"' + name + '"') && !name.contains(" ") ? name : quoted;
     }
 
-    /** In quotes, on one line and short, whatever a client sent. */
+    /** Quotes untrusted input for a message, truncating it and replacing control characters. */
     public static String quoted(String text) {
         String line = text.codePoints()
                 .limit(80)

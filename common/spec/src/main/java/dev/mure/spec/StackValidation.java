@@ -26,25 +26,25 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Checks a stack as far as that needs no cluster. */
+/** Validates a stack, as far as that is possible without a cluster. */
 public final class StackValidation {
 
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9])?");
-    /** A longer cycle is shown only in part. */
+    /** A longer dependency cycle is truncated in the error message. */
     private static final int CYCLE_SHOWN = 10;
 
     private StackValidation() {}
 
     /**
-     * Checks names, dependencies and size. Managers check the services and other objects as they create them.
+     * Validates names, dependencies and size. Managers validate the services and other objects when they create them.
      *
-     * @throws InvalidSpecException with the first fault found
+     * @throws InvalidSpecException for the first error found
      */
     public static void checkStructure(StackSpec stack) throws InvalidSpecException {
         ProblemCollector.enforce(check -> checkStructure(stack, check));
     }
 
-    /** Checks the bytes that the specs of a stack's services take. */
+    /** Validates the total size of a stack's service specs. */
     public static void checkSize(String stack, long bytes) throws InvalidSpecException {
         ProblemCollector.enforce(check -> checkSize(stack, bytes, check));
     }
@@ -57,7 +57,7 @@ public final class StackValidation {
     public static List<SpecProblem> problems(StackSpec stack, Syntax syntax) {
         return ProblemCollector.collect(syntax, check -> {
             checkStructure(stack, check);
-            // A bad name of the stack would be reported again for each of its parts.
+            // An invalid stack name would be reported again for each of the stack's objects.
             if (isName(stack.getName())) {
                 checkServices(stack, check);
                 checkAliases(stack, check);
@@ -109,7 +109,10 @@ public final class StackValidation {
         }
     }
 
-    /** Searches depth first, and without recursion: a chain may be as long as the stack. Reports at most one cycle. */
+    /**
+     * Runs an iterative depth-first search, because a dependency chain may span the whole stack. Reports at most one
+     * cycle.
+     */
     private static void checkCycles(String first, Map<String, List<String>> dependencies, Set<String> visited,
             ProblemCollector check) {
         SequencedMap<String, Iterator<String>> path = new LinkedHashMap<>();

@@ -21,14 +21,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Checks what each task of a service is to run. */
+/** Validates the task spec of a service. */
 final class TaskSpecValidation {
 
     /** The kernel's limit. */
     private static final int MAX_HOSTNAME = 64;
     private static final long MIN_NANO_CPUS = 1_000_000;
     private static final long MIN_MEMORY_BYTES = 4L << 20;
-    /** More is a mistake, and reservations that stay below can be added up. */
+    /** Larger values are certainly mistakes, and reservations below this limit can be summed without overflow. */
     private static final long MAX_NANO_CPUS = 1_000_000L * 1_000_000_000;
     private static final long MAX_MEMORY_BYTES = 1L << 50;
     private static final Pattern GENERIC_KIND = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
@@ -82,7 +82,7 @@ final class TaskSpecValidation {
         checkTexts(container, check);
     }
 
-    /** Whatever else a container has. */
+    /** Rejects NUL characters in all string fields of the container. */
     private static void checkTexts(ContainerSpec container, ProblemCollector check) {
         for (FieldDescriptor field : ContainerSpec.getDescriptor().getFields()) {
             if (field.getJavaType() == FieldDescriptor.JavaType.STRING) {
@@ -107,7 +107,7 @@ final class TaskSpecValidation {
         switch (kind) {
             case "" -> test.require(health.getTestCount() == 0, "the first word must be NONE, CMD or CMD-SHELL");
             case "NONE" -> {
-                // The other settings are unused, as when an override file turns a check off.
+                // The other settings are ignored, for example when an override file disables a health check.
             }
             case "CMD" -> test.require(health.getTestCount() > 1 && !health.getTest(1).isEmpty(),
                     "CMD needs the words of a command");

@@ -3,17 +3,19 @@ package dev.mure.spec;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 
-/** Spans of time as Docker writes them: {@code 1m30s}. */
+/** Formats durations the way Docker does: {@code 1m30s}. */
 public final class TimeText {
 
     private TimeText() {}
 
-    /** What is left, in whole seconds and never nothing: {@code 8s}, {@code 2m5s}, {@code 1h0m5s}. */
+    /**
+     * Formats a remaining time, rounded up to whole seconds and at least 1s: {@code 8s}, {@code 2m5s}, {@code 1h0m5s}.
+     */
     public static String left(long millis) {
         return seconds(Math.max(1, (millis + 999) / 1_000));
     }
 
-    /** Exactly: {@code 0s}, {@code 1m30s}, {@code 1.5s}. */
+    /** Formats a duration with millisecond precision: {@code 0s}, {@code 1m30s}, {@code 1.5s}. */
     public static String of(Duration duration) {
         long millis = Durations.toMillis(duration);
         String fraction = millis % 1_000 == 0 ? "" : ("." + "%03d".formatted(millis % 1_000)).replaceAll("0+$", "");

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks how a revision is to be rolled out. The same rules hold for an update, for a rollback (which SwarmKit leaves unchecked) and for what is changed under way.
+ * Validates a rollout policy. The same rules apply to an update, to a rollback (which SwarmKit does not validate), and
+ * to changes made while a rollout is in progress.
  *
- * @param flags what the flags begin with that set these fields: {@code update-}, {@code rollback-}, or nothing
+ * @param flagPrefix the prefix of the flags that set these fields: {@code update-}, {@code rollback-}, or empty
  */
 public record UpdateConfigValidation(String flags) {
 
@@ -36,9 +37,9 @@ public record UpdateConfigValidation(String flags) {
     }
 
     /**
-     * Checks what a rollout is to go by from now on.
+     * Validates changes to the policy of a rollout in progress.
      *
-     * @throws InvalidSpecException with the first fault found
+     * @throws InvalidSpecException for the first error found
      */
     public void check(SetRollout changes) throws InvalidSpecException {
         if (changes.equals(SetRollout.getDefaultInstance())) {
@@ -74,8 +75,8 @@ public record UpdateConfigValidation(String flags) {
     }
 
     /**
-     * A stage that does not lie behind the one before it would never be seen. How numbers and percentages lie depends on the size of
-     * the service, so they are compared among themselves.
+     * Requires the stages to be strictly increasing, because any other stage would never take effect. Counts and
+     * percentages are compared separately, because their relative order depends on the size of the service.
      */
     private static void checkStages(List<Share> stages, ProblemCollector check) {
         if (!check.require(stages.size() <= SpecLimits.STAGES,

@@ -1,6 +1,6 @@
 /**
- * Validation, defaults and comparison of service specs: every rule that needs no cluster state. Pure, and shared by managers and the command line.
- * Specs that mean the same are equal once their defaults are filled in.
+ * Validation, defaults and comparison of service specs: every rule that needs no cluster state. Pure, and shared by
+ * managers and the CLI. Equivalent specs are equal once their defaults are applied.
  */
 @NullMarked
 package dev.mure.spec;

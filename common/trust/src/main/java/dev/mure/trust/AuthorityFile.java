@@ -9,8 +9,8 @@ import java.security.GeneralSecurityException;
 import java.util.Optional;
 
 /**
- * The authority of a cluster that is being made, in {@code new-authority.pem}: there from its making until the cluster's state has it,
- * so that a manager that ends in between goes on with the same one.
+ * Stores the CA of a cluster that is being bootstrapped in {@code new-authority.pem}. The file exists from the CA's
+ * creation until the CA is in the cluster state, so that a manager that exits in between resumes with the same CA.
  */
 public final class AuthorityFile {
 
@@ -18,24 +18,24 @@ public final class AuthorityFile {
     private final SecretCipher secrecy;
 
     /**
-     * That of a node; nothing is read yet.
+     * Creates the accessor for a node's file, without reading it.
      *
-     * @param secrecy how the authority's key is kept
+     * @param cipher protects the CA's key at rest
      */
     public AuthorityFile(DataDirectory node, SecretCipher secrecy) {
         file = node.resolve("new-authority.pem");
         this.secrecy = secrecy;
     }
 
-    /** Whether an authority is being made. */
+    /** True if a CA is stored for a bootstrap in progress. */
     public boolean exists() {
         return Files.exists(file);
     }
 
     /**
-     * The authority; empty if none is being made.
+     * Returns the stored CA; empty if there is none.
      *
-     * @throws IOException if it can't be read
+     * @throws IOException if the file cannot be read
      */
     public Optional<CertificateAuthority> read() throws IOException {
         if (!exists()) {
@@ -51,13 +51,13 @@ public final class AuthorityFile {
         }
     }
 
-    /** Keeps it, for good when it returns. */
+    /** Stores the CA durably. */
     public void write(CertificateAuthority authority) throws IOException {
         DurableFile.replace(file, secrecy.hide(Pem.block(Pem.CERTIFICATE, authority.root().encoded())
                 + Pem.block(Pem.PRIVATE_KEY, authority.encodedKey())));
     }
 
-    /** Forgets it. */
+    /** Deletes the file, if it exists. */
     public void delete() throws IOException {
         Files.deleteIfExists(file);
     }

@@ -38,29 +38,34 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * The certificate authority of a cluster: a root certificate with its key, ECDSA on P-256. Signs certificates of nodes and operators, of
- * which it decides everything but the public key. Lifetimes are SwarmKit's.
+ * The cluster's certificate authority (CA): a root certificate and its private key, ECDSA on P-256. Signs node and
+ * operator certificates, and determines all of their content except the public key. Lifetimes match SwarmKit's.
  */
 public final class CertificateAuthority {
 
-    /** How long a node's certificate is good, from when it is issued, unless something else is asked for. None is good for longer. */
+    /** Default and maximum validity of a node certificate, counted from the time of issue. */
     public static final Duration NODE_LIFETIME = Duration.ofDays(90);
 
     static final String SIGNATURE = "SHA256withECDSA";
 
-    /** So much may a node's clock be behind the authority's. */
+    /** Certificates are backdated by this much, so that a node's clock may lag behind the CA's. */
     static final Duration BACKDATED = Duration.ofHours(1);
     private static final Duration ROOT_LIFETIME = Duration.ofDays(20 * 365);
     private static final String ROOT_NAME = "mure-ca";
-    /** An authority that ends sooner would have to be replaced again at once. */
+    /**
+     * Minimum remaining validity of an operator's CA. A CA that expires sooner would need another rotation right away.
+     */
     private static final Duration LEAST_REST = Duration.ofDays(365);
-    /** Authorities below a root: the one that takes its place. By RFC 5280 one of the same name would not count, but Go counts it. */
+    /**
+     * Path length constraint of a root: allows one intermediate, its cross-signed successor. RFC 5280 does not count an
+     * intermediate with the same name, but Go does.
+     */
     private static final int SUCCESSOR = 1;
-    /** Its place among the uses of a key (RFC 5280, 4.2.1.3). */
+    /** Index of keyCertSign in the key usage bits (RFC 5280, 4.2.1.3). */
     private static final int KEY_CERT_SIGN = 5;
     private static final int SERIAL_BITS = 127;
 
-    /** Roots of a cluster have the same name: by these ids clients tell which of them signed. */
+    /** Creates key identifiers. All roots of a cluster have the same name, so clients need these to find the issuer. */
     private static final X509ExtensionUtils KEY_IDS = keyIds();
 
     private final RootCertificate root;
@@ -71,7 +76,7 @@ public final class CertificateAuthority {
         this.key = key;
     }
 
-    /** A new authority, good for twenty years. */
+    /** Creates a CA that is valid for twenty years. */
     public static CertificateAuthority create(String clusterId, RandomGenerator random, Instant now) {
         KeyPair keys = NodeKey.generate();
         X500Name name = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, clusterId)
@@ -90,21 +95,21 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Reads what {@link #root} and {@link #encodedKey} gave.
+     * Restores a CA from the encoded {@link #root} and {@link #encodedKey}.
      *
-     * @throws GeneralSecurityException if one of them can't be read
+     * @throws GeneralSecurityException if the certificate or the key is malformed
      */
     public static CertificateAuthority parse(byte[] rootDer, byte[] keyPkcs8) throws GeneralSecurityException {
         return new CertificateAuthority(RootCertificate.parse(rootDer), NodeKey.parse(keyPkcs8));
     }
 
     /**
-     * Takes over an authority that an operator made.
+     * Validates and imports a CA that an operator supplied.
      *
-     * @param rootDer X.509, self-signed
-     * @param keyPkcs8 its private key
-     * @param now wall time
-     * @throws IllegalArgumentException with one line that says why it is not fit for a cluster
+     * @param rootDer a self-signed X.509 certificate
+     * @param keyPkcs8 the certificate's private key
+     * @param now wall-clock time
+     * @throws IllegalArgumentException with a one-line reason if the CA is unsuitable for a cluster
      */
     public static CertificateAuthority ofOperator(byte[] rootDer, byte[] keyPkcs8, Instant now) {
         CertificateAuthority authority;
@@ -160,19 +165,19 @@ public final class CertificateAuthority {
         return root;
     }
 
-    /** The private key, PKCS #8 in DER: whoever has it is the authority. */
+    /** Returns the private key as DER-encoded PKCS #8. Any holder of this key can act as the CA. */
     public byte[] encodedKey() {
         return key.getEncoded();
     }
 
     /**
-     * Signs a certificate that says that the key's holder is that node.
+     * Issues a certificate that binds the key to the node.
      *
-     * @param key ECDSA on P-256, proven to be the node's
-     * @param hosts where clients look for it; of workers none do
-     * @param lifetime how long it is good, from now; at most {@link #NODE_LIFETIME}
-     * @param random for the serial number
-     * @param now wall time
+     * @param key ECDSA on P-256; the node must have proven possession of it
+     * @param hosts the names under which clients reach the node; ignored for workers
+     * @param lifetime the validity, counted from now; at most {@link #NODE_LIFETIME}
+     * @param random the source of the serial number
+     * @param now wall-clock time
      */
     public X509Certificate issue(PublicKey key, NodeIdentity node, ServerNames hosts, Duration lifetime,
             RandomGenerator random, Instant now) {
@@ -180,18 +185,18 @@ public final class CertificateAuthority {
                 names(node, hosts), lifetime, random, now);
     }
 
-    /** A certificate that is good for as long as one can be. */
+    /** Issues a node certificate with the maximum lifetime and no host names. */
     public X509Certificate issue(PublicKey key, NodeIdentity node, RandomGenerator random, Instant now) {
         return issue(key, node, ServerNames.NONE, NODE_LIFETIME, random, now);
     }
 
     /**
-     * Signs a certificate that says that the key's holder is that operator.
+     * Issues a certificate that binds the key to the operator.
      *
-     * @param key ECDSA on P-256, as {@link OperatorKey} read it
-     * @param lifetime how long it is good, from now
-     * @param random for the serial number
-     * @param now wall time
+     * @param key ECDSA on P-256, as parsed by {@link OperatorKey}
+     * @param lifetime the validity, counted from now
+     * @param random the source of the serial number
+     * @param now wall-clock time
      */
     public X509Certificate issue(PublicKey key, OperatorIdentity operator, Duration lifetime, RandomGenerator random,
             Instant now) {
@@ -201,10 +206,11 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Signs name and key of the root that is to take this one's place, so that who trusts this one trusts what that one signs.
+     * Cross-signs the name and key of the root that will replace this one, so that peers that trust this root also
+     * trust the successor's certificates.
      *
-     * @param random for the serial number
-     * @param now wall time
+     * @param random the source of the serial number
+     * @param now wall-clock time
      */
     public OutgoingRoot standBehind(RootCertificate successor, RandomGenerator random, Instant now) {
         X509Certificate next = successor.certificate();
@@ -243,8 +249,9 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Not after that of the root. If its own is over the clock was wrong when it was made: nodes don't mind, and it is to be replaced, for which
-     * they need each other.
+     * Caps an expiry time at the root's, unless the root has already expired. That happens if the clock was wrong when
+     * the root was created. Nodes ignore the root's dates, and they need valid certificates to carry out the rotation
+     * that replaces it.
      */
     private Instant end(Instant wanted, Instant now) {
         Instant rootEnd = root.certificate().getNotAfter().toInstant();
@@ -265,7 +272,10 @@ public final class CertificateAuthority {
                 node.role() == NodeRole.MANAGER ? hosts.encoded() : Stream.empty()).toArray(GeneralName[]::new));
     }
 
-    /** Without it a certificate of the next root, which has the same name, would look as if it had signed itself. */
+    /**
+     * Returns the authority key identifier. Without it the cross-certificate of the next root, which has the same name,
+     * would appear to be self-signed.
+     */
     private AuthorityKeyIdentifier signer() {
         return new AuthorityKeyIdentifier(keyId(root.certificate()).getKeyIdentifier());
     }
@@ -274,7 +284,7 @@ public final class CertificateAuthority {
         return X500Name.getInstance(root.getSubjectX500Principal().getEncoded());
     }
 
-    /** What the root says of itself, else what it would say if this build had made it. */
+    /** Returns the root's subject key identifier, or derives one as {@link #create} does if the root has none. */
     private static SubjectKeyIdentifier keyId(X509Certificate root) {
         byte[] own = root.getExtensionValue(Extension.subjectKeyIdentifier.getId());
         return own == null

@@ -7,34 +7,35 @@ import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.Optional;
 
-/** Gets a node its certificate: the first one with a token, later ones with the one before. */
+/** Obtains a node's certificates: the first with a join token, later ones with the previous certificate. */
 public final class CertificateEnroller {
 
-    /** Who signs: a manager, over whatever connection. */
+    /** Signs certificate requests. Abstracts the connection to a manager. */
     public interface Signer {
 
         /**
-         * Has a certificate signed.
+         * Submits a request for signing.
          *
-         * @param request {@link CertificateRequest} in DER; the same one when it is repeated
-         * @throws IOException with one line that says why there is none
+         * @param request a DER-encoded {@link CertificateRequest}; a retry sends the same request
+         * @throws IOException with a one-line reason if no certificate was issued
          */
         Signed sign(byte[] request) throws IOException, InterruptedException;
     }
 
     /**
-     * What a signer answers.
+     * The response of a {@link Signer}.
      *
-     * @param root the authority that signed
-     * @param outgoing the root whose place that one is taking at present
+     * @param root the CA that signed the certificate
+     * @param outgoing the root being replaced, during a root rotation
      */
     public record Signed(X509Certificate certificate, RootCertificate root, Optional<OutgoingRoot> outgoing) {
 
         /**
-         * Reads them from their DER form.
+         * Parses the DER-encoded parts of a response.
          *
-         * @param outgoingRoot with {@code crossCertificate}: the parts of {@link OutgoingRoot}; empty without one
-         * @throws IOException if one of them is no certificate
+         * @param outgoingRoot together with {@code crossCertificate}, the parts of {@link OutgoingRoot}; empty if there
+         *     is no outgoing root
+         * @throws IOException if a part is not a certificate
          */
         public static Signed parse(byte[] certificate, byte[] root, byte[] outgoingRoot, byte[] crossCertificate)
                 throws IOException {
@@ -49,14 +50,14 @@ public final class CertificateEnroller {
         }
     }
 
-    /** Who hears that a certificate is in use: a manager, over whatever connection. */
+    /** Confirms to the cluster that a certificate is in use. Abstracts the connection to a manager. */
     public interface Listener {
 
         /**
-         * Tells it. Harmless when repeated.
+         * Sends the confirmation. Idempotent.
          *
-         * @param root signed the certificate that the node shows from now on
-         * @throws IOException with one line that says why nobody took note
+         * @param root the issuer of the certificate that the node presents from now on
+         * @throws IOException with a one-line reason if the confirmation was not recorded
          */
         void inUse(RootCertificate root) throws IOException, InterruptedException;
     }
@@ -68,19 +69,19 @@ public final class CertificateEnroller {
     }
 
     /**
-     * Gets the first certificate and keeps it.
+     * Obtains and stores the first certificate.
      *
-     * @throws IOException if there is none, or it is not of the cluster that the token is for
+     * @throws IOException if no certificate was issued, or the certificate is not from the token's cluster
      */
     public Credentials first(JoinToken token, Signer signer) throws IOException, InterruptedException {
         return byToken(token, file.requestKeys(), signer);
     }
 
     /**
-     * Gets the next certificate after the last one has expired. The node can't show that one any more, so it shows that it is the same
-     * by asking for the same key.
+     * Obtains a certificate with a join token after the previous one has expired. The node can no longer present the
+     * old certificate, so it proves its identity by requesting a certificate for the same key.
      *
-     * @throws IOException as {@link #first}
+     * @throws IOException as for {@link #enroll}
      */
     public Credentials anew(JoinToken token, Credentials expired, Signer signer)
             throws IOException, InterruptedException {
@@ -98,20 +99,20 @@ public final class CertificateEnroller {
     }
 
     /**
-     * Gets the next certificate and keeps it.
+     * Obtains and stores the next certificate.
      *
-     * @throws IOException if there is none, or it says something else than the one before
+     * @throws IOException if no certificate was issued, or the certificate is for another node or cluster
      */
     public Credentials next(Credentials present, Signer signer) throws IOException, InterruptedException {
         return next(present, file.requestKeys(), signer);
     }
 
     /**
-     * Gets the next certificate when nobody accepts the present one any more, or yet. The node asks for the key by which the cluster knows
-     * it: the present one, or that of a renewal whose answer got lost.
+     * Obtains a certificate when the current one has expired or is not yet valid. The request uses the key that the
+     * cluster has recorded for the node: the current key, or the key of a renewal whose response was lost.
      *
-     * @throws UnknownKeyException if the cluster knows neither
-     * @throws IOException as {@link #next}
+     * @throws UnknownKeyException if the cluster recognizes neither key
+     * @throws IOException as for {@link #renew}
      */
     public Credentials again(Credentials present, Signer signer) throws IOException, InterruptedException {
         try {

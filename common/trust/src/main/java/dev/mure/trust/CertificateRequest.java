@@ -20,8 +20,8 @@ import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequest;
 import org.bouncycastle.pkcs.jcajce.JcaPKCS10CertificationRequestBuilder;
 
 /**
- * A public key that wants a certificate, signed by its private key (PKCS #10), and where clients look for its holder. Nothing else in it counts:
- * who the holder is and what it may be the authority says.
+ * A certificate signing request (PKCS #10): a public key, signed by its private key, and the names under which clients
+ * reach its holder. All other content is ignored, because the CA determines the holder's identity and role.
  */
 public final class CertificateRequest {
 
@@ -35,7 +35,7 @@ public final class CertificateRequest {
         this.names = names;
     }
 
-    /** The request for a pair of keys, in DER. Managers of older builds pass over the names. */
+    /** Builds the DER-encoded request for a key pair. Managers of older versions ignore the names. */
     static byte[] encoded(KeyPair keys, ServerNames names) {
         try {
             PKCS10CertificationRequestBuilder request =
@@ -54,9 +54,9 @@ public final class CertificateRequest {
     }
 
     /**
-     * Reads and checks a request.
+     * Parses and verifies a request.
      *
-     * @throws IllegalArgumentException with one line that says what is wrong with it
+     * @throws IllegalArgumentException with a one-line reason if the request is invalid
      */
     public static CertificateRequest parse(byte[] der) {
         if (der.length > MAX_BYTES) {
@@ -86,17 +86,17 @@ public final class CertificateRequest {
         return names == null ? ServerNames.NONE : ServerNames.parse(names);
     }
 
-    /** Where clients look for the holder, as it says. */
+    /** Returns the names under which the requester claims to be reachable. */
     public ServerNames names() {
         return names;
     }
 
-    /** The key that wants the certificate. */
+    /** Returns the key to certify. */
     public PublicKey publicKey() {
         return publicKey;
     }
 
-    /** SHA-256 of the public key, by which a repeated request is known. 32 bytes. */
+    /** Returns the SHA-256 of the public key (32 bytes), which identifies a retried request. */
     public byte[] keyDigest() {
         return Certificates.sha256(publicKey.getEncoded());
     }

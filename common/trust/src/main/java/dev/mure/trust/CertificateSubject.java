@@ -9,18 +9,18 @@ import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 
 /**
- * The subject of a certificate, whose parts the authority has set.
+ * The subject of a certificate, as set by the CA.
  *
  * @param name CN
- * @param unit OU; empty if there is none
+ * @param unit OU; empty if absent
  * @param organisation O
  */
 record CertificateSubject(String name, String unit, String organisation) {
 
     /**
-     * Reads it.
+     * Parses the subject of a certificate.
      *
-     * @throws CertificateException if it names nobody or no cluster
+     * @throws CertificateException if the subject has no name or no cluster id
      */
     static CertificateSubject of(X509Certificate certificate) throws CertificateException {
         Map<String, String> parts = new HashMap<>();

@@ -9,23 +9,23 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 
-/** The byte forms of certificates. */
+/** Utilities for encoding, hashing and checking the dates of certificates. */
 public final class Certificates {
 
     private Certificates() {}
 
     /**
-     * Reads a certificate.
+     * Parses a certificate.
      *
-     * @param der its DER form
-     * @throws CertificateException if it is no X.509 certificate
+     * @param der the DER encoding
+     * @throws CertificateException if the bytes are not an X.509 certificate
      */
     public static X509Certificate parse(byte[] der) throws CertificateException {
         return (X509Certificate) CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(der));
     }
 
-    /** The DER form. */
+    /** Returns the DER encoding. */
     public static byte[] encoded(X509Certificate certificate) {
         try {
             return certificate.getEncoded();
@@ -34,7 +34,7 @@ public final class Certificates {
         }
     }
 
-    /** Whether a time lies within a certificate's dates. */
+    /** True if the time is within the certificate's validity period. */
     static boolean isGood(X509Certificate certificate, Instant time) {
         return !time.isBefore(certificate.getNotBefore().toInstant())
                 && !time.isAfter(certificate.getNotAfter().toInstant());
@@ -44,12 +44,11 @@ public final class Certificates {
         return certificate.getNotBefore().toInstant() + " to " + certificate.getNotAfter().toInstant();
     }
 
-    /** SHA-256 of the public key, by which a node's certificates are told apart. 32 bytes. */
+    /** Returns the SHA-256 of the public key (32 bytes), which distinguishes a node's certificates. */
     public static byte[] keyDigest(X509Certificate certificate) {
         return sha256(certificate.getPublicKey().getEncoded());
     }
 
-    /** 32 bytes. */
     public static byte[] sha256(byte[] bytes) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(bytes);

@@ -14,10 +14,14 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * A node's credentials in its data directory, shared by manager and agent: {@code certificates/node.pem} with key, certificate and roots in
- * one file, so that they always belong together; {@code certificates/request.pem} with the key of a request that is under way, so that
- * one whose answer got lost can be repeated; {@code certificates/hosts} with where clients look for the node, one name a line, for whichever of
- * its processes asks for the next certificate. Only the owner may read them.
+ * Stores a node's credentials in its data directory, shared by manager and agent. Only the owner can read the files.
+ * <ul>
+ * <li>{@code certificates/node.pem}: key, certificate and roots in one file, so that they always match.
+ * <li>{@code certificates/request.pem}: the key of a pending request, so that the request can be retried if its
+ *     response is lost.
+ * <li>{@code certificates/hosts}: the names under which clients reach the node, one per line, for whichever of its
+ *     processes requests the next certificate.
+ * </ul>
  */
 public final class CredentialFile {
 
@@ -26,21 +30,21 @@ public final class CredentialFile {
     private final DataDirectory node;
     private final Path directory;
 
-    /** The credentials of that node; nothing is read yet. */
+    /** Creates the store for a data directory without reading anything. */
     public CredentialFile(DataDirectory node) {
         this.node = node;
         directory = node.resolve(DIRECTORY);
     }
 
-    /** Where they are, for messages. */
+    /** Returns the path of the credentials, for messages. */
     public Path path() {
         return directory.resolve("node.pem");
     }
 
     /**
-     * The credentials; empty if the node has none yet.
+     * Returns the credentials; empty if the node has none yet.
      *
-     * @throws IOException if they can't be read
+     * @throws IOException if they are unreadable or corrupt
      */
     public Optional<Credentials> read() throws IOException {
         if (!Files.exists(path())) {
@@ -60,7 +64,7 @@ public final class CredentialFile {
         }
     }
 
-    /** Keeps the credentials, for good when it returns. The key of the request is forgotten. */
+    /** Stores the credentials durably, and deletes the key of the pending request. */
     public void write(Credentials credentials) throws IOException {
         Path _ = node.privateDirectory(DIRECTORY);
         replacedRoots().add(read().map(Credentials::trusted)
@@ -79,8 +83,9 @@ public final class CredentialFile {
     }
 
     /**
-     * Whether a token was made after the cluster's root was replaced while the node was away: its certificate is worth nothing then, and
-     * the token gets it another one. Not so for the token that it joined with, whatever became of the root since.
+     * True if the token was created after a root rotation that the node missed. The node's certificate is then no
+     * longer trusted, and the token obtains a new one. False for the token that the node joined with, even if the root
+     * has been rotated since.
      */
     public boolean isOutdatedBy(JoinToken token) throws IOException {
         Optional<Credentials> present = read();
@@ -88,12 +93,14 @@ public final class CredentialFile {
                 && !replacedRoots().isPinnedBy(token);
     }
 
-    /** Where clients look for the node, as its manager has said; nowhere without one. */
+    /**
+     * Returns the names under which clients reach the node, as stored by its manager; none if the node has no manager.
+     */
     public ServerNames hosts() throws IOException {
         return Files.exists(hostsFile()) ? ServerNames.of(Files.readAllLines(hostsFile())) : ServerNames.NONE;
     }
 
-    /** Keeps them for the next certificate. */
+    /** Stores the names for the next certificate request. */
     public void writeHosts(ServerNames hosts) throws IOException {
         if (!hosts.equals(hosts())) {
             Path _ = node.privateDirectory(DIRECTORY);
@@ -106,7 +113,7 @@ public final class CredentialFile {
         return directory.resolve("hosts");
     }
 
-    /** The node belongs to no cluster any more. */
+    /** Deletes all credentials, once the node no longer belongs to a cluster. */
     public void delete() throws IOException {
         Files.deleteIfExists(hostsFile());
         Files.deleteIfExists(replacedRoots().file());
@@ -114,7 +121,7 @@ public final class CredentialFile {
         Files.deleteIfExists(path());
     }
 
-    /** Those of a request without an answer; empty if there is none. */
+    /** Returns the keys of the pending request; empty if there is none. */
     Optional<KeyPair> askedKeys() throws IOException {
         if (!Files.exists(request())) {
             return Optional.empty();
@@ -130,7 +137,9 @@ public final class CredentialFile {
         }
     }
 
-    /** The keys to ask a certificate for: those of a request without an answer, else new ones. */
+    /**
+     * Returns the keys for a certificate request: the pending request's, otherwise a newly generated and stored pair.
+     */
     KeyPair requestKeys() throws IOException {
         Path _ = node.privateDirectory(DIRECTORY);
         Optional<KeyPair> asked = askedKeys();

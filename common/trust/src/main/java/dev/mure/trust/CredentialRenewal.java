@@ -17,20 +17,25 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Renews a node's certificate in time, and at once when it has to say something else, lacks a name, or is not good at this time. Manager and agent of one node share it: who comes
- * first renews, the other finds the new one in the data directory. {@link #run} is for one thread, {@link #want} for any.
+ * Renews a node's certificate before it expires, and immediately if it differs from the desired credentials, lacks a
+ * host name, or is not currently valid. Manager and agent of a node share the certificate: the first one renews it, and
+ * the other loads the result from the data directory.
+ *
+ * <p>{@link #run} is for a single thread; {@link #setDesired} is thread-safe.
  */
 public final class CredentialRenewal {
 
     private static final Logger log = LoggerFactory.getLogger(CredentialRenewal.class);
 
-    /** How often the data directory is looked at; bounds what a stepped clock or a long sleep can do. */
+    /** Interval between checks of the data directory. Bounds the effect of a clock step or a long suspend. */
     private static final Duration LOOK = Duration.ofSeconds(5);
-    /** While the certificate says what it should not, or nobody accepts it. */
+    /** Retry delay while the certificate differs from the desired credentials or is not valid. */
     private static final Duration SOON = Duration.ofMillis(500);
-    /** Where only people can help. */
+    /** Retry delay for problems that only an operator can fix. */
     private static final Duration RARELY = Duration.ofMinutes(1);
-    /** Of that pause while the cluster does not take note of what is in use: to about a minute. */
+    /**
+     * Limits the backoff between failed confirmations, which starts at {@link #URGENT_RETRY_DELAY}, to about a minute.
+     */
     private static final int DOUBLINGS = 7;
 
     private final DataDirectory directory;
@@ -51,11 +56,11 @@ public final class CredentialRenewal {
     private final AtomicReference<Optional<DesiredCredentials>> wanted = new AtomicReference<>(Optional.empty());
 
     /**
-     * Renews what the connections of {@code tls} use.
+     * Creates a renewal loop for the credentials that {@code tls} uses.
      *
-     * @param signer a manager of the cluster that knows the node by its present certificate
-     * @param signerByKey one that is not shown that certificate, since nobody accepts it at this time
-     * @param listener told what is in use where the cluster does not know it
+     * @param signer calls a manager, authenticated by the current certificate
+     * @param signerByKey calls a manager without presenting the certificate, for when it is not currently valid
+     * @param confirmer reports the root in use when the cluster's record of it is stale
      */
     public CredentialRenewal(DataDirectory directory, NodeTls tls, CertificateEnroller.Signer signer, CertificateEnroller.Signer signerByKey,
             CertificateEnroller.Listener listener, RandomGenerator random) {
@@ -69,7 +74,7 @@ public final class CredentialRenewal {
         chance = random.nextDouble();
     }
 
-    /** Goes on until the thread is interrupted. */
+    /** Runs until the thread is interrupted. */
     public void run() throws InterruptedException {
         while (true) {
             boolean _ = news.tryAcquire(step(Instant.now()).toMillis(), TimeUnit.MILLISECONDS);
@@ -77,13 +82,16 @@ public final class CredentialRenewal {
         }
     }
 
-    /** The credentials have to be like that from now on. */
+    /** Sets the desired credentials and wakes the loop. */
     public void want(DesiredCredentials standing) {
         wanted.set(Optional.of(standing));
         news.release();
     }
 
-    /** Completed, with one line that says why, when the cluster gives this node no other certificate for the key that it has. */
+    /**
+     * Returns a future that completes with a one-line reason when the cluster rejects a new certificate for this node's
+     * key.
+     */
     public CompletableFuture<String> disowned() {
         return disowned;
     }
@@ -108,7 +116,7 @@ public final class CredentialRenewal {
         return root().filter(root -> root.lags(tls.credentials())).isPresent();
     }
 
-    /** Does what is due; returns when to look again. */
+    /** Performs any work that is due, and returns the delay until the next check. */
     Duration step(Instant now) throws InterruptedException {
         try {
             adoptWhatIsThere();
@@ -131,7 +139,7 @@ public final class CredentialRenewal {
             failures++;
             boolean urgent = !isAsWanted() || !isGood(now);
             notBefore = now.plus(urgent ? SOON : RenewalTime.retry(failures));
-            // Where it is urgent there are two tries a second.
+            // Urgent renewals are retried twice a second, so only warn when the failure count is a power of two.
             Level level = !urgent || Integer.bitCount(failures) == 1 ? Level.WARN : Level.DEBUG;
             log.atLevel(level).log("The certificate, good from {}, is not renewed yet: {}",
                     tls.credentials().dates(), e.getMessage());
@@ -139,7 +147,10 @@ public final class CredentialRenewal {
         return pause(now);
     }
 
-    /** A wait that is longer than any was set by a clock that went wrong. */
+    /**
+     * True if the deadline has not passed. A deadline beyond the maximum backoff came from a wrong clock and is
+     * ignored.
+     */
     private static boolean isAhead(Instant end, Instant now) {
         return now.isBefore(end) && !end.isAfter(now.plus(RenewalTime.LONGEST_RETRY));
     }
@@ -183,7 +194,10 @@ public final class CredentialRenewal {
         }
     }
 
-    /** A leader of an older build signs no names. The next one may be newer. */
+    /**
+     * Backs off if host names are still missing: a leader of an older version signs none, but the next leader may be
+     * newer.
+     */
     private void noteNames(Instant now) throws IOException {
         if (lacksNames()) {
             unnamed++;

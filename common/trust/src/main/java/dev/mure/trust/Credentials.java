@@ -12,19 +12,19 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * What makes a node that node: its private key, the certificate for it, and the root that both sides trust.
+ * A node's TLS credentials: its private key, its certificate, and the root that both sides trust.
  *
- * @param root signed the certificate
- * @param outgoing the root before it, while others may still go by that
- * @param identity what the certificate says
+ * @param root the issuer of the certificate
+ * @param outgoing the previous root, while peers may still rely on it
+ * @param identity the certificate's subject
  */
 public record Credentials(PrivateKey key, X509Certificate certificate, RootCertificate root,
         Optional<OutgoingRoot> outgoing, NodeIdentity identity) {
 
     /**
-     * Puts them together.
+     * Validates and assembles credentials.
      *
-     * @throws CertificateException if the certificate is not a node's, or the root did not sign it
+     * @throws CertificateException if the certificate is not a node certificate or was not signed by the root
      */
     public static Credentials of(PrivateKey key, X509Certificate certificate, RootCertificate root)
             throws CertificateException {
@@ -32,9 +32,10 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
     }
 
     /**
-     * Puts them together while the root takes the place of another one.
+     * Validates and assembles credentials, with the outgoing root if a root rotation is in progress.
      *
-     * @throws CertificateException as above, or if the old root does not stand behind the new one
+     * @throws CertificateException if the certificate is not a node certificate or was not signed by the root, or if
+     *     the old root has not cross-signed the new one
      */
     public static Credentials of(PrivateKey key, X509Certificate certificate, RootCertificate root,
             Optional<OutgoingRoot> outgoing) throws CertificateException {
@@ -45,7 +46,7 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
         return new Credentials(key, certificate, root, outgoing, NodeIdentity.of(certificate));
     }
 
-    /** Those of a cluster's first manager, which is its own signer. */
+    /** Creates the credentials of a cluster's first manager, which issues its own certificate. */
     public static Credentials ofFirst(CertificateAuthority authority, NodeIdentity identity, ServerNames hosts,
             RandomGenerator random, Instant now) {
         KeyPair keys = NodeKey.generate();
@@ -54,55 +55,59 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
                 authority.root(), Optional.empty(), identity);
     }
 
-    /** The same for one that clients don't look for. */
+    /** Creates the credentials of a cluster's first manager, without host names. */
     public static Credentials ofFirst(CertificateAuthority authority, NodeIdentity identity, RandomGenerator random,
             Instant now) {
         return ofFirst(authority, identity, ServerNames.NONE, random, now);
     }
 
-    /** SHA-256 of the public key, as {@link CertificateRequest#keyDigest}. */
+    /** Returns the SHA-256 of the public key, like {@link CertificateRequest#keyDigest}. */
     public byte[] keyDigest() {
         return Certificates.keyDigest(certificate);
     }
 
-    /** Whether clients that look for it there take it for who it is. Of workers none do. */
+    /**
+     * True if the certificate covers all of the host names. Always true for workers, which clients never connect to.
+     */
     boolean isFoundAt(ServerNames hosts) {
         return identity.role() != NodeRole.MANAGER || ServerNames.in(certificate).includes(hosts);
     }
 
-    /** SHA-256 of the root in hexadecimal digits. */
+    /** Returns the SHA-256 of the root in hexadecimal. */
     String rootDigest() {
         return HexFormat.of().formatHex(root.digest());
     }
 
-    /** Whether others accept the certificate: not before its dates, as after the clock was set back, and not after them. */
+    /**
+     * True if the time is within the validity period. Peers reject the certificate after that period, and also before
+     * it, as happens when the clock was set back.
+     */
     public boolean isGood(Instant now) {
         return Certificates.isGood(certificate, now);
     }
 
-    /** From when to when it is good, for people. */
+    /** Returns the validity period in human-readable form. */
     public String dates() {
         return Certificates.dates(certificate);
     }
 
-    /** Until when the certificate is good. */
     public Instant end() {
         return certificate.getNotAfter().toInstant();
     }
 
-    /** The roots that peers may show certificates of. */
+    /** Returns the roots that may have issued a peer's certificate. */
     List<RootCertificate> trusted() {
         return Stream.concat(Stream.of(root), outgoing.map(OutgoingRoot::root).stream()).toList();
     }
 
-    /** The same without the root before the present one: what that signed counts no more. */
+    /** Returns a copy that no longer trusts the previous root. */
     Credentials withoutOutgoingRoot() {
         return new Credentials(key, certificate, root, Optional.empty(), identity);
     }
 
     /**
-     * The node's certificate, then what leads to it from the roots, which are there too: whoever trusts one of them can follow, and a
-     * joining node can hold them against its token.
+     * Returns the node's certificate, the cross-certificate if any, and the roots. A peer that trusts either root can
+     * verify the chain, and a joining node can check the roots against its token.
      */
     X509Certificate[] chain() {
         return Stream.of(Stream.of(certificate), outgoing.map(OutgoingRoot::cross).stream(),
@@ -111,7 +116,7 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
                 .toArray(X509Certificate[]::new);
     }
 
-    /** Without the key: this is what gets into logs. */
+    /** Omits the private key, because this string is logged. */
     @Override
     public String toString() {
         return "Credentials of " + identity + " until " + end();

@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the cluster wants a node's credentials to be.
+ * The cluster's requirements for a node's credentials.
  *
- * @param role what the certificate has to say
- * @param revokedKeys SHA-256 of the node's public keys that are worthless by now, in hexadecimal digits
- * @param root empty from managers that say nothing of it
+ * @param role the role that the certificate must have
+ * @param revokedKeys SHA-256 digests of the node's revoked public keys, in hexadecimal
+ * @param root empty if the manager does not report it
  */
 public record DesiredCredentials(NodeRole role, Set<String> revokedKeys, Optional<RootStatus> root) {
 
@@ -17,14 +17,14 @@ public record DesiredCredentials(NodeRole role, Set<String> revokedKeys, Optiona
         revokedKeys = Set.copyOf(revokedKeys);
     }
 
-    /** Whether credentials need not be exchanged. */
+    /** True if the credentials do not have to be replaced. */
     public boolean fits(Credentials credentials) {
         return credentials.identity().role() == role
                 && !revokedKeys.contains(HexFormat.of().formatHex(credentials.keyDigest()))
                 && root.filter(wanted -> !wanted.fits(credentials)).isEmpty();
     }
 
-    /** The same once the cluster knows what the node uses. */
+    /** Returns a copy in which the root of these credentials is confirmed to the cluster. */
     DesiredCredentials knowing(Credentials credentials) {
         return new DesiredCredentials(role, revokedKeys, root.map(known -> new RootStatus(known.wanted(), known.exchanging(),
                 credentials.rootDigest())));

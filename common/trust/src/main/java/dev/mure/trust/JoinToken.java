@@ -8,9 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What lets a new node in: {@code MURETKN-1-DIGEST-SECRET}. The digest says which cluster is meant, so that the node hands the secret
- * to no other one; the secret says what the node may be. Formed as SwarmKit's, from which only the first word differs: 50 characters of
- * base 36 for the SHA-256 of the root certificate, 25 for 16 random bytes.
+ * The token that admits a new node: {@code MURETKN-1-DIGEST-SECRET}. The digest identifies the cluster, so that the
+ * node sends the secret to no other cluster; the secret determines the node's role. The format is SwarmKit's except for
+ * the prefix: 50 base-36 characters for the SHA-256 of the root certificate, and 25 for 16 random bytes.
  */
 public final class JoinToken {
 
@@ -29,15 +29,15 @@ public final class JoinToken {
         this.secret = secret;
     }
 
-    /** The token of a cluster for a role, which the secret stands for. */
+    /** Returns a cluster's token for the role that the secret grants. */
     public static JoinToken of(RootCertificate root, String secret) {
         return new JoinToken(digestOf(root), secret);
     }
 
     /**
-     * Reads a token.
+     * Parses a token.
      *
-     * @throws IllegalArgumentException if it has not the form of one; the message does not repeat it
+     * @throws IllegalArgumentException if the string is malformed; the message does not include it
      */
     public static JoinToken parse(String text) {
         Matcher matcher = FORM.matcher(text.strip());
@@ -48,14 +48,14 @@ public final class JoinToken {
         return new JoinToken(matcher.group(1), matcher.group(2));
     }
 
-    /** A new secret, unguessable if the source is a secure one. */
+    /** Generates a secret, which is unguessable if the source is cryptographically secure. */
     public static String newSecret(RandomGenerator source) {
         byte[] bytes = new byte[SECRET_BYTES];
         source.nextBytes(bytes);
         return base36(bytes, SECRET_LENGTH);
     }
 
-    /** Whether the token was made for the cluster with that root. */
+    /** True if the token was created for the cluster with this root. */
     public boolean pins(RootCertificate root) {
         return pins(digestOf(root));
     }
@@ -64,17 +64,17 @@ public final class JoinToken {
         return same(digest, rootDigest);
     }
 
-    /** A root as tokens name it. */
+    /** Returns a root's digest in the encoding that tokens use. */
     static String digestOf(RootCertificate root) {
         return base36(root.digest(), DIGEST_LENGTH);
     }
 
-    /** Whether the token's secret is that one. Takes the same time for every wrong one. */
+    /** True if the token has the expected secret. Compares in constant time. */
     public boolean hasSecret(String expected) {
         return same(secret, expected);
     }
 
-    /** The token as it is handed over. */
+    /** Returns the complete token, including the secret. */
     public String text() {
         return PREFIX + digest + '-' + secret;
     }
@@ -88,7 +88,7 @@ public final class JoinToken {
         return "0".repeat(length - digits.length()) + digits;
     }
 
-    /** Without the secret: this is what gets into logs. */
+    /** Omits the secret, because this string is logged. */
     @Override
     public String toString() {
         return PREFIX + digest + "-…";

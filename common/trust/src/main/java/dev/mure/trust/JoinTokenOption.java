@@ -6,18 +6,20 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
-/** The join token that a process was given at its start. */
+/** Reads the join token that was passed to a process at startup. */
 public final class JoinTokenOption {
 
-    /** The variable that may hold it. */
+    /** The environment variable that may hold the token. */
     public static final String VARIABLE = "MURE_JOIN_TOKEN";
 
     private JoinTokenOption() {}
 
     /**
-     * The token of {@code --token}, else of {@code --token-file}, else of the environment; empty if there is none.
+     * Returns the token from {@code --token}, {@code --token-file} or the environment, in that order of precedence;
+     * empty if there is none.
      *
-     * @throws IllegalArgumentException with one line that says where it is and what is wrong with it; it does not repeat it
+     * @throws IllegalArgumentException with one line that names the source and the problem; the message does not
+     *     include the token
      */
     public static Optional<JoinToken> find(Optional<String> option, Optional<Path> file,
             Map<String, String> environment) {

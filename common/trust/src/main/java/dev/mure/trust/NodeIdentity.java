@@ -4,7 +4,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 
 /**
- * A node as the holder of a certificate: the subject CN=node id, OU=role, O=cluster id, set by the authority.
+ * The identity in a node's certificate: the subject CN=node id, OU=role, O=cluster id, as set by the CA.
  *
  * @param nodeId 25 characters, base 36
  * @param clusterId 25 characters, base 36
@@ -12,9 +12,9 @@ import java.security.cert.X509Certificate;
 public record NodeIdentity(String nodeId, NodeRole role, String clusterId) implements PeerIdentity {
 
     /**
-     * Reads the subject of a certificate; whether the certificate is to be trusted is another question.
+     * Parses the subject of a certificate, without checking that the certificate is trusted.
      *
-     * @throws CertificateException if the subject is not that of a node
+     * @throws CertificateException if the subject is not a node's
      */
     public static NodeIdentity of(X509Certificate certificate) throws CertificateException {
         CertificateSubject subject = CertificateSubject.of(certificate);

@@ -14,7 +14,7 @@ import java.security.spec.ECGenParameterSpec;
 import java.security.spec.ECParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 
-/** Keys are ECDSA on P-256. */
+/** Generates, parses and validates keys, which are always ECDSA on P-256. */
 final class NodeKey {
 
     static final String ALGORITHM = "EC";
@@ -36,7 +36,7 @@ final class NodeKey {
         return KeyFactory.getInstance(ALGORITHM).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
     }
 
-    /** Whether a public key is one of the kind that is signed. */
+    /** True if the public key is of the only kind that the CA certifies. */
     static boolean isAcceptable(PublicKey key) {
         if (!(key instanceof ECPublicKey ec)) {
             return false;

@@ -12,8 +12,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offers the node's credentials of the moment. A handshake asks for an alias first and for key and certificate later; so that they
- * belong together, the alias is the certificate's serial number and the credentials before the present ones are kept.
+ * A key manager that supplies the node's current credentials. A handshake first requests an alias, and only later the
+ * key and certificate. So that these match across a renewal, the alias is the certificate's serial number and the
+ * previous credentials are retained.
  */
 final class NodeKeyManager extends X509ExtendedKeyManager {
 
@@ -85,7 +86,7 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
                 .findFirst();
     }
 
-    /** JSSE says EC; other providers say with what its key is signed as well. */
+    /** JSSE passes "EC"; other providers append the algorithm that signed the key. */
     private static boolean isOurs(String keyType) {
         return keyType.startsWith(KEY_TYPE);
     }

@@ -3,12 +3,12 @@ package dev.mure.trust;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What a certificate lets a node be: its organisational unit. */
+/** The role that a certificate grants to a node, encoded as its organisational unit. */
 public enum NodeRole {
 
     /** Runs tasks. */
     WORKER("mure-worker"),
-    /** Keeps the cluster's state, and may run tasks as well. */
+    /** Replicates the cluster state, and may also run tasks. */
     MANAGER("mure-manager");
 
     private final String unit;

@@ -16,17 +16,17 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * A node's credentials as TLS takes them. They can be exchanged at any time: connections that are made from then on use the new ones,
- * those that are open live on. Thread-safe.
+ * Adapts a node's credentials to the JDK's TLS interfaces. The credentials can be replaced at any time: new connections
+ * use the new ones, and open connections are unaffected. Thread-safe.
  */
 public final class NodeTls {
 
-    /** The only version that is spoken. */
+    /** The only supported protocol version. */
     public static final String PROTOCOL = "TLSv1.3";
 
     private final NodeKeyManager keys;
 
-    /** Begins with these credentials. */
+    /** Creates an instance with its initial credentials. */
     public NodeTls(Credentials credentials) {
         keys = new NodeKeyManager(credentials);
     }
@@ -35,36 +35,44 @@ public final class NodeTls {
         return keys.current();
     }
 
-    /** Goes on with these. */
+    /** Replaces the credentials for all future handshakes. */
     public void adopt(Credentials credentials) {
         keys.adopt(credentials);
     }
 
-    /** Shows this node's certificate. */
+    /** Returns the key manager that presents this node's certificate. */
     public X509ExtendedKeyManager keyManager() {
         return keys;
     }
 
-    /** Accepts nodes of this cluster with one of these roles, and nobody else. */
+    /** Returns a trust manager that accepts only nodes of this cluster with one of these roles. */
     public X509ExtendedTrustManager accepting(Set<NodeRole> roles) {
         return accepting(roles, _ -> false);
     }
 
     /**
-     * The same, whatever the dates of a certificate say if its holder is known.
+     * Returns a trust manager that accepts only nodes of this cluster with one of these roles, and ignores the validity
+     * period for known peers.
      *
-     * @param known whether the cluster knows the node that a certificate names by just that key; asked for the others only
+     * @param knownPeer tests if the cluster has recorded exactly this key for the certificate's node; called only for
+     *     certificates outside their validity period
      */
     public X509ExtendedTrustManager accepting(Set<NodeRole> roles, Predicate<X509Certificate> known) {
         return new ClusterTrust(roles, EnumSet.noneOf(OperatorRole.class), known);
     }
 
-    /** Accepts all nodes and all operators of this cluster: for a door that looks at each call. */
+    /**
+     * Returns a trust manager that accepts all nodes and operators of this cluster, for a server that authorizes each
+     * call.
+     */
     public X509ExtendedTrustManager acceptingCallers() {
         return new ClusterTrust(EnumSet.allOf(NodeRole.class), EnumSet.allOf(OperatorRole.class), _ -> false);
     }
 
-    /** The server side of doors that are opened with the JDK's own TLS: who calls must show a certificate of this cluster. */
+    /**
+     * Returns the server context for listeners that use the JDK's TLS. Callers must present a certificate of this
+     * cluster.
+     */
     public SSLContext callersContext() {
         try {
             SSLContext context = SSLContext.getInstance(PROTOCOL);
@@ -75,7 +83,10 @@ public final class NodeTls {
         }
     }
 
-    /** Accepts managers of the cluster that a token was made for, before anything else is known of it. */
+    /**
+     * Returns a trust manager that accepts managers of the token's cluster, for a node that has no root certificate
+     * yet.
+     */
     public static X509ExtendedTrustManager pinnedBy(JoinToken token) {
         return new TokenTrust(token);
     }
@@ -138,7 +149,7 @@ public final class NodeTls {
             return false;
         }
 
-        /** The peer sends its roots along, of which the one that is meant is as good as the token's digest says. */
+        /** The peer's chain includes its roots; the root that matches the token's digest is trusted. */
         @Override
         List<RootCertificate> rootsFor(X509Certificate[] chain) throws CertificateException {
             return List.of(Arrays.stream(chain)

@@ -5,7 +5,7 @@ import java.security.KeyFactory;
 import java.security.PublicKey;
 import java.security.spec.X509EncodedKeySpec;
 
-/** The public key of an operator, who makes the pair and keeps the private one. */
+/** Parses an operator's public key. The operator generates the key pair and keeps the private key. */
 public final class OperatorKey {
 
     private static final int MAX_BYTES = 1024;
@@ -13,10 +13,10 @@ public final class OperatorKey {
     private OperatorKey() {}
 
     /**
-     * Reads a public key that wants a certificate.
+     * Parses and validates a public key that is to be certified.
      *
-     * @param der SubjectPublicKeyInfo in DER
-     * @throws IllegalArgumentException with one line that says what is wrong with it
+     * @param der a DER-encoded SubjectPublicKeyInfo
+     * @throws IllegalArgumentException with a one-line reason if the key is invalid
      */
     public static PublicKey parse(byte[] der) {
         if (der.length > MAX_BYTES) {

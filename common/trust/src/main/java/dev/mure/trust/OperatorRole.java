@@ -3,12 +3,12 @@ package dev.mure.trust;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What a certificate lets an operator do: its organisational unit. */
+/** The role that a certificate grants to an operator, encoded as its organisational unit. */
 public enum OperatorRole {
 
-    /** May do all that the Control API offers. */
+    /** May use the whole Control API. */
     ADMIN("mure-admin"),
-    /** May look at everything but secrets, and change nothing. */
+    /** May read everything except secrets, and change nothing. */
     READ_ONLY("mure-read-only");
 
     private final String unit;

@@ -4,27 +4,27 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 
 /**
- * A root that another one is taking the place of. While nodes exchange their certificates both are trusted, and the old one stands behind the
- * new one, so that who knows only the old one trusts what the new one signs.
+ * A root that is being replaced by a root rotation. While nodes renew their certificates both roots are trusted, and
+ * the old root cross-signs the new one, so that peers that have only the old root trust the new root's certificates.
  *
- * @param root the old one
- * @param cross the new root's name and key, signed by the old one
+ * @param root the old root
+ * @param crossCertificate the new root's name and key, signed by the old root
  */
 public record OutgoingRoot(RootCertificate root, X509Certificate cross) {
 
     /**
-     * Reads both from their DER form.
+     * Parses both certificates from DER.
      *
-     * @throws CertificateException if one of them is no X.509 certificate
+     * @throws CertificateException if either is not an X.509 certificate
      */
     public static OutgoingRoot parse(byte[] root, byte[] cross) throws CertificateException {
         return new OutgoingRoot(RootCertificate.parse(root), Certificates.parse(cross));
     }
 
     /**
-     * Checks that the certificates belong together.
+     * Verifies that the cross-certificate links the old root to the successor.
      *
-     * @throws CertificateException if the old root does not stand behind that new one
+     * @throws CertificateException if the old root has not cross-signed this successor
      */
     void requireBehind(RootCertificate successor) throws CertificateException {
         TrustChain.requireSignedBy(root, cross);

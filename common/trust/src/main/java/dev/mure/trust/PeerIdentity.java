@@ -4,16 +4,19 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 
-/** Who the holder of a certificate of the cluster's authority is, as its subject says: a node, or a person or program that operates it. */
+/**
+ * The identity in the subject of a certificate issued by the cluster's CA: a node, or a person or program that operates
+ * the cluster.
+ */
 public sealed interface PeerIdentity permits NodeIdentity, OperatorIdentity {
 
-    /** The cluster whose authority signed. */
+    /** Returns the id of the cluster whose CA signed the certificate. */
     String clusterId();
 
     /**
-     * Reads the subject of a certificate; whether the certificate is to be trusted is another question.
+     * Parses the subject of a certificate, without checking that the certificate is trusted.
      *
-     * @throws CertificateException if the subject is neither that of a node nor that of an operator
+     * @throws CertificateException if the subject is neither a node's nor an operator's
      */
     static PeerIdentity of(X509Certificate certificate) throws CertificateException {
         CertificateSubject subject = CertificateSubject.of(certificate);

@@ -10,24 +10,24 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Decides about the other end of a connection by what its certificate says, whatever its address is: nodes are known by their ids, and
- * their addresses change.
+ * A trust manager that authenticates a peer by its certificate alone, without host name verification: nodes are
+ * identified by id, and their addresses change.
  */
 abstract class PeerTrust extends X509ExtendedTrustManager {
 
-    /** Whether such a peer may talk to us, checked once the root stands behind its certificate. */
+    /** Authorizes a peer after its certificate chain has been verified. */
     interface Rule {
 
-        /** Why not; empty if it may. */
+        /** Returns the reason to reject the peer; empty if the peer is allowed. */
         Optional<String> objection(PeerIdentity peer);
     }
 
-    /** The roots of which one must stand behind a peer's certificate. */
+    /** Returns the trusted roots, one of which must anchor the peer's chain. */
     abstract List<RootCertificate> rootsFor(X509Certificate[] chain) throws CertificateException;
 
     abstract Rule rule();
 
-    /** Whether the peer is known by its key, so that the dates of its certificate don't matter. */
+    /** True if the cluster has recorded the peer's key, in which case the certificate's validity period is ignored. */
     abstract boolean isKnown(X509Certificate peer);
 
     private void check(X509Certificate[] chain) throws CertificateException {
@@ -79,7 +79,7 @@ abstract class PeerTrust extends X509ExtendedTrustManager {
         check(chain);
     }
 
-    /** None by name: a client sends the one certificate that it has. */
+    /** Names no issuers, because a client has only one certificate to send. */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return new X509Certificate[0];

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Keys and certificates as text (RFC 7468). */
+/** Encodes and decodes keys and certificates as PEM (RFC 7468). */
 final class Pem {
 
     static final String CERTIFICATE = "CERTIFICATE";
@@ -27,9 +27,9 @@ final class Pem {
     }
 
     /**
-     * All blocks of a kind, in their order.
+     * Returns the decoded content of all blocks with the label, in order.
      *
-     * @throws IOException if there are fewer than so many
+     * @throws IOException if there are fewer than {@code minCount}
      */
     static List<byte[]> blocks(String label, String text, int atLeast) throws IOException {
         List<byte[]> found = new ArrayList<>();

@@ -4,10 +4,13 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 
-/** When a certificate is renewed: at a random point of its life, so that a cluster's nodes don't come all at once. */
+/**
+ * Computes when to renew a certificate: at a random point in its lifetime, so that a cluster's nodes do not all renew
+ * at the same time.
+ */
 final class RenewalTime {
 
-    /** SwarmKit's: from half of the life on there is time for retries until the end. */
+    /** As in SwarmKit: renewing from half of the lifetime on leaves time for retries before expiry. */
     private static final double EARLIEST = 0.5;
     private static final double LATEST = 0.8;
     private static final Duration FIRST_RETRY = Duration.ofSeconds(5);
@@ -16,9 +19,9 @@ final class RenewalTime {
     private RenewalTime() {}
 
     /**
-     * The time of the renewal. A life begins when the certificate is issued.
+     * Returns the renewal time. The lifetime is counted from the time of issue, without the backdating.
      *
-     * @param chance from 0 to 1
+     * @param jitter a random value from 0 to 1
      */
     static Instant of(X509Certificate certificate, double chance) {
         Instant begin = certificate.getNotBefore().toInstant().plus(CertificateAuthority.BACKDATED);
@@ -27,7 +30,7 @@ final class RenewalTime {
         return begin.plusMillis(Math.round(life.toMillis() * part));
     }
 
-    /** The pause after so many tries that failed, at least one: doubles from 5 s to 1 h. */
+    /** Returns the backoff after this many failures (at least one), which doubles from 5 s to 1 h. */
     static Duration retry(int failures) {
         Duration pause = FIRST_RETRY.multipliedBy(1L << Math.min(failures - 1, 20));
         return pause.compareTo(LONGEST_RETRY) < 0 ? pause : LONGEST_RETRY;

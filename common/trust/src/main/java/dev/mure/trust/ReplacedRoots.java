@@ -8,10 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The roots that a node trusted once and trusts no more, in {@code certificates/replaced-roots}. By them it tells a join token that it was
- * started with long ago from one that was made after the root was replaced while the node was away.
+ * The roots that a node no longer trusts, stored in {@code certificates/replaced-roots}. Distinguishes a stale join
+ * token in the node's startup options from a token created after a root rotation that the node missed.
  *
- * @param file one digest a line, as join tokens have it
+ * @param file one digest per line, encoded as in join tokens
  */
 record ReplacedRoots(Path file) {
 
@@ -21,7 +21,7 @@ record ReplacedRoots(Path file) {
         return digests().stream().anyMatch(token::pins);
     }
 
-    /** Notes what is trusted no more. */
+    /** Records roots that are no longer trusted. */
     void add(List<RootCertificate> roots) throws IOException {
         List<String> digests = new ArrayList<>(digests());
         roots.stream().map(JoinToken::digestOf).filter(digest -> !digests.contains(digest)).forEach(digests::add);

@@ -4,34 +4,37 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 
-/** The certificate of a cluster's authority: who trusts it trusts what the authority signed. */
+/** The certificate of a cluster's CA: the trust anchor for all certificates that the CA signed. */
 public record RootCertificate(X509Certificate certificate) {
 
     /**
-     * Reads what {@link #encoded} wrote.
+     * Parses the output of {@link #encoded}.
      *
-     * @throws CertificateException if it is no X.509 certificate
+     * @throws CertificateException if the bytes are not an X.509 certificate
      */
     public static RootCertificate parse(byte[] der) throws CertificateException {
         return new RootCertificate(Certificates.parse(der));
     }
 
-    /** Whether its own dates fit. Nodes don't ask that of a root that they know, other programs do. */
+    /**
+     * True if the time is within the root's own validity period. Nodes do not check this for a root that they trust,
+     * but other TLS clients do.
+     */
     public boolean isGood(Instant now) {
         return Certificates.isGood(certificate, now);
     }
 
-    /** From when to when it is good, for people. */
+    /** Returns the validity period in human-readable form. */
     public String dates() {
         return Certificates.dates(certificate);
     }
 
-    /** DER. */
+    /** Returns the DER encoding. */
     public byte[] encoded() {
         return Certificates.encoded(certificate);
     }
 
-    /** SHA-256 of the DER form: what join tokens pin. 32 bytes. */
+    /** Returns the SHA-256 of the DER encoding (32 bytes), which join tokens pin. */
     public byte[] digest() {
         return Certificates.sha256(encoded());
     }

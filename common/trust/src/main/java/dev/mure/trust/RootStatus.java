@@ -1,11 +1,12 @@
 package dev.mure.trust;
 
 /**
- * What the cluster says of its root to a node. Digests are SHA-256 in hexadecimal digits.
+ * The state of the cluster's root, as reported to a node. Digests are SHA-256 in hexadecimal.
  *
- * @param wanted the root that has to stand behind the node's certificate
- * @param exchanging whether the root before it is trusted as well, until all nodes have exchanged their certificates
- * @param known the root that stands behind the certificate that the node uses, as far as the cluster was told; empty if it was not
+ * @param desiredDigest the root that must have issued the node's certificate
+ * @param rotating true while the previous root is also trusted, until all nodes have renewed their certificates
+ * @param confirmedDigest the issuer of the node's certificate as last confirmed to the cluster; empty if none was
+ *     confirmed
  */
 public record RootStatus(String wanted, boolean exchanging, String known) {
 
@@ -13,12 +14,12 @@ public record RootStatus(String wanted, boolean exchanging, String known) {
         return credentials.rootDigest().equals(wanted);
     }
 
-    /** Whether the node has to go on without the root before the present one. */
+    /** True if the node has to stop trusting the previous root. */
     boolean ends(Credentials credentials) {
         return fits(credentials) && !exchanging && credentials.outgoing().isPresent();
     }
 
-    /** Whether the cluster has to be told what the node has. */
+    /** True if the node still has to confirm its current root to the cluster. */
     boolean lags(Credentials credentials) {
         return fits(credentials) && !credentials.rootDigest().equals(known);
     }

@@ -2,10 +2,10 @@ package dev.mure.trust;
 
 import java.io.IOException;
 
-/** How a secret is kept from those who read the disk. */
+/** Encrypts a secret before it is stored on disk. */
 public interface SecretCipher {
 
-    /** Keeps nothing secret; for what nobody else may read anyway. */
+    /** A no-op cipher, for storage that only its owner can read anyway. */
     SecretCipher NONE = new SecretCipher() {
         @Override
         public String hide(String clear) {
@@ -18,13 +18,13 @@ public interface SecretCipher {
         }
     };
 
-    /** The text as it is kept. */
+    /** Returns the stored form of a secret. */
     String hide(String clear);
 
     /**
-     * The text again.
+     * Returns the secret from its stored form.
      *
-     * @throws IOException if it is not what was kept
+     * @throws IOException if the input was not produced by {@link #encrypt}
      */
     String reveal(String kept) throws IOException;
 }

@@ -20,16 +20,16 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 
 /**
- * Host names and addresses at which clients look for a manager. Those that are not Mure's own, such as Docker's, insist on finding them in
- * its certificate.
+ * The host names and addresses under which clients reach a manager. Third-party clients such as Docker's require them
+ * in the manager's certificate.
  *
- * @param all each in the one form that texts of the same host have in common
+ * @param all the names in canonical form
  */
 public record ServerNames(Set<String> all) {
 
     public static final ServerNames NONE = new ServerNames(Set.of());
 
-    /** Containers have names with underscores, though domains have none. */
+    /** Allows underscores, which are invalid in domain names but occur in container names. */
     private static final Pattern LABEL = Pattern.compile("[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?");
     private static final int MAX_NAME = 253;
 
@@ -37,14 +37,14 @@ public record ServerNames(Set<String> all) {
         all = Set.copyOf(all);
     }
 
-    /** Without what is no name of a host: machines may be called anything. */
+    /** Normalizes the names and drops the invalid ones, because a host's configured name can be any string. */
     public static ServerNames of(Collection<String> hosts) {
         Set<String> all = new TreeSet<>();
         hosts.forEach(host -> address(host).or(() -> name(host)).ifPresent(all::add));
         return new ServerNames(all);
     }
 
-    /** Whether a certificate can have it. */
+    /** True if the string is a host name or IP address that a certificate can contain. */
     public static boolean isHost(String text) {
         return address(text).or(() -> name(text)).isPresent();
     }
@@ -55,7 +55,7 @@ public record ServerNames(Set<String> all) {
                 && Stream.of(name.split("\\.", -1)).allMatch(LABEL.asMatchPredicate()));
     }
 
-    /** Without an interface, which has another name elsewhere. */
+    /** Rejects addresses with a zone id, because interface names differ between hosts. */
     private static Optional<String> address(String text) {
         try {
             return NodeAddress.isIp(text) && text.indexOf('%') < 0
@@ -66,7 +66,10 @@ public record ServerNames(Set<String> all) {
         }
     }
 
-    /** What a certificate says, the names that every one has included. */
+    /**
+     * Returns a certificate's subject alternative names, including the role and node id that every node certificate
+     * has.
+     */
     static ServerNames in(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -76,7 +79,11 @@ public record ServerNames(Set<String> all) {
         }
     }
 
-    /** @throws IllegalArgumentException with one line if one of them is no name of a host */
+    /**
+     * Parses the names in a certificate request.
+     *
+     * @throws IllegalArgumentException with a one-line reason if a name is not a valid host
+     */
     static ServerNames parse(GeneralNames names) {
         List<String> hosts = Stream.of(names.getNames()).map(ServerNames::text).toList();
         for (String host : hosts) {
@@ -104,7 +111,7 @@ public record ServerNames(Set<String> all) {
         return all.containsAll(others.all);
     }
 
-    /** As certificates and requests have them. */
+    /** Returns the names as encoded in certificates and requests. */
     Stream<GeneralName> encoded() {
         return all.stream().sorted()
                 .map(host -> new GeneralName(NodeAddress.isIp(host) ? GeneralName.iPAddress : GeneralName.dNSName,

@@ -16,21 +16,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Whether a root stands behind a certificate, directly or by way of another root. */
+/** Verifies that a certificate chains to a root, directly or through a cross-signed root. */
 final class TrustChain {
 
     private TrustChain() {}
 
-    /** What a chain holds besides the peer's own certificate: two roots, and what links them. */
+    /** Maximum number of certificates in a chain after the peer's own: two roots and the cross-certificate. */
     private static final int LINKS = 3;
 
     /**
-     * Checks signature, dates and constraints (PKIX).
+     * Verifies signatures, validity periods and constraints (PKIX).
      *
-     * @param roots at least one
-     * @param time at which all of it has to be good
-     * @param chain as a peer sent it: its own certificate, then any that may lead from one of the roots to it
-     * @throws CertificateException if no root stands behind the first certificate at that time
+     * @param roots at least one trusted root
+     * @param time the time at which the path must be valid
+     * @param chain the chain as the peer sent it: its own certificate, then candidates for intermediates
+     * @throws CertificateException if the first certificate has no valid path to a root at that time
      */
     static void verify(List<RootCertificate> roots, Instant time, X509Certificate... chain)
             throws CertificateException {
@@ -41,7 +41,8 @@ final class TrustChain {
                     verify(root, time, path);
                     return;
                 } catch (CertificateException e) {
-                    // That of the shortest path says most: whether the certificate has expired, or is a stranger's.
+                    // Keep the failure of the shortest path, which best shows whether the certificate is expired or
+                    // from another CA.
                     objection = objection.or(() -> Optional.of(e));
                 }
             }
@@ -49,7 +50,7 @@ final class TrustChain {
         throw objection.orElseThrow(() -> new CertificateException("no root is trusted"));
     }
 
-    /** The certificate alone, then with each one that may link it to a root. */
+    /** Returns the candidate paths: the certificate alone, then with each possible intermediate. */
     private static List<List<X509Certificate>> paths(X509Certificate[] chain) {
         List<List<X509Certificate>> paths = new ArrayList<>();
         paths.add(List.of(chain[0]));
@@ -65,7 +66,7 @@ final class TrustChain {
             throws CertificateException {
         try {
             PKIXParameters parameters = new PKIXParameters(Set.of(new TrustAnchor(root.certificate(), null)));
-            // Removed nodes are refused by the state, which every manager has, and not by lists of the authority.
+            // No revocation lists: removed nodes are rejected based on the cluster state, which every manager has.
             parameters.setRevocationEnabled(false);
             parameters.setDate(Date.from(time));
             CertPathValidator.getInstance("PKIX")
@@ -80,9 +81,9 @@ final class TrustChain {
     }
 
     /**
-     * Checks the signature, whatever the time is.
+     * Verifies only the signature, regardless of the time.
      *
-     * @throws CertificateException if the root did not sign it
+     * @throws CertificateException if the root did not sign the certificate
      */
     static void requireSignedBy(RootCertificate root, X509Certificate certificate) throws CertificateException {
         try {

@@ -4,12 +4,18 @@ import java.security.cert.CertificateException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Why a peer was not trusted. TLS engines wrap it in words of their own, some so that nothing of it is left in the message. */
+/**
+ * Extracts the reason why a peer was not trusted. TLS engines wrap the reason in their own exceptions, and some omit it
+ * from the message entirely.
+ */
 public final class TrustFailureReason {
 
     private TrustFailureReason() {}
 
-    /** The reason in what a connection failed with; empty if it failed for another one. */
+    /**
+     * Returns the trust failure in the cause chain of a connection failure; empty if the connection failed for another
+     * reason.
+     */
     public static Optional<String> in(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException) {

@@ -2,12 +2,14 @@ package dev.mure.trust;
 
 import java.io.IOException;
 
-/** The cluster does not know a node by the key that it asks a certificate for. Asking again is in vain. */
+/** Thrown when the cluster has not recorded the key for which a node requests a certificate. Not retryable. */
 public final class UnknownKeyException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
-    /** @param message what the cluster answered */
+    /**
+     * @param message the cluster's error message
+     */
     public UnknownKeyException(String message) {
         super(message);
     }

@@ -2,7 +2,7 @@ package dev.mure.trust;
 
 import java.security.cert.CertificateException;
 
-/** A join token is for another cluster than the manager that was asked. */
+/** Thrown when a join token is for a different cluster than the contacted manager's. */
 public final class WrongAuthorityException extends CertificateException {
 
     private static final long serialVersionUID = 1L;

@@ -1,7 +1,8 @@
 /**
- * Who may talk to whom. The cluster has a certificate authority of its own; a node is let in with a join token, gets a certificate
- * that says who it is and what it may be, and renews it before it ends. Certificates, tokens and the times of renewal are pure values;
- * {@link dev.mure.trust.CredentialFile} keeps a node's own on disk, {@link dev.mure.trust.NodeTls} puts them into TLS.
+ * Authentication within a cluster. The cluster has its own certificate authority. A node is admitted with a join token,
+ * receives a certificate that states its identity and role, and renews the certificate before it expires. Certificates,
+ * tokens and renewal times are pure values; {@link dev.mure.trust.CredentialFile} stores a node's credentials on disk,
+ * and {@link dev.mure.trust.NodeTls} supplies them to TLS.
  */
 @NullMarked
 package dev.mure.trust;

@@ -6,10 +6,10 @@ import dev.mure.v1.Label;
 import dev.mure.v1.Network;
 import java.util.List;
 
-/** A network that services of the swarm are in. */
+/** A network that Swarm services are attached to. */
 public record SwarmNetwork(String name, String driver, List<Label> labels, Network network, boolean ipv6) {
 
-    /** Swarm notes these for itself. */
+    /** Prefix of the driver options that Swarm sets for internal use. */
     private static final String OF_OVERLAY = "com.docker.network.driver.overlay.";
 
     public static SwarmNetwork of(JsonObjectReader json) throws InvalidFieldException {
@@ -29,12 +29,12 @@ public record SwarmNetwork(String name, String driver, List<Label> labels, Netwo
         return driver.equals("overlay");
     }
 
-    /** Every engine has it, so Mure needs none of that name. */
+    /** True if every engine has this network, so Mure does not need to create it. */
     public boolean isBuiltIn() {
         return isHost() || name.equals("bridge");
     }
 
-    /** Tasks in it have the network of their node. */
+    /** True if attached tasks use their host's network. */
     public boolean isHost() {
         return name.equals("host");
     }

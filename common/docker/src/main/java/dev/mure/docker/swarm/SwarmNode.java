@@ -6,7 +6,7 @@ import dev.mure.v1.Label;
 import java.util.List;
 
 /**
- * A node of the swarm.
+ * A node of a Docker Swarm.
  *
  * @param availability {@code active}, {@code pause} or {@code drain}
  */

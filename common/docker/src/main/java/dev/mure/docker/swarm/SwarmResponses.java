@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** Reads the bodies of an engine's answers. */
+/** Parses the response bodies of a Docker engine. */
 public final class SwarmResponses {
 
-    /** Makes a value of an object. */
+    /** Converts a JSON object to a value. */
     public interface Reader<T> {
         T read(JsonObjectReader json) throws InvalidFieldException;
     }
@@ -33,7 +33,7 @@ public final class SwarmResponses {
         return values;
     }
 
-    /** An object with that one field, so that what is wrong with the text is told by that name. */
+    /** Parses JSON and wraps it in an object with a single field, so that errors refer to it by that field's name. */
     static JsonObjectReader named(String name, String text) throws InvalidFieldException {
         try {
             JsonObject json = new JsonObject();
@@ -44,7 +44,7 @@ public final class SwarmResponses {
         }
     }
 
-    /** A config, or a secret without its content. */
+    /** Reads a config, or a secret without its content. */
     public static CreateFileRequest file(JsonObjectReader json) throws InvalidFieldException {
         JsonObjectReader spec = json.object("Spec");
         try {

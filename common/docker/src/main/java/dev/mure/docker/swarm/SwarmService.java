@@ -12,15 +12,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A service of the swarm. One that moves to Mure stays there <em>parked</em>: without tasks and ports, and with a label that has what was taken from
- * its spec. So the way back needs nothing but the swarm. Specs are changed as JSON, which keeps the fields that Mure does not know.
+ * A service of a Docker Swarm. A service that is imported into Mure remains in Swarm <em>parked</em>: it has no tasks
+ * or ports, and a label records what was removed from its spec. Reversing the import therefore needs only Swarm's
+ * state. Specs are modified as JSON, which preserves the fields that Mure does not support.
  */
 public final class SwarmService {
 
-    /** Only parked services have it. */
+    /** The label that marks a parked service. */
     public static final String LABEL = "mure.parked";
 
-    /** A global service has no replicas that could be 0. */
+    /** A constraint that no node satisfies. It stops a global service, which cannot be scaled to 0 replicas. */
     private static final String NOWHERE = "node.id==moved-to-mure";
 
     private final String id;
@@ -63,7 +64,10 @@ public final class SwarmService {
         part(original, "TaskTemplate").add("Placement", note.object("Placement").json());
     }
 
-    /** Clients know the ports that Swarm chose, so they stay, in Mure and on the way back. */
+    /**
+     * Pins the port numbers that Swarm assigned. Clients depend on them, so they must stay the same in Mure and after a
+     * reverse import.
+     */
     private void number(List<JsonObjectReader> published) throws InvalidFieldException {
         List<JsonObjectReader> ports = new JsonObjectReader(original).object("EndpointSpec").objects("Ports");
         Set<String> taken = new HashSet<>();
@@ -92,37 +96,37 @@ public final class SwarmService {
         return present.getName();
     }
 
-    /** What an update has to name. */
+    /** Returns the version that an update request must specify. */
     public long version() {
         return version;
     }
 
-    /** As its owner wants it: without what parking did to it. */
+    /** Returns the spec as its owner defined it, without the changes made by parking. */
     public ServiceSpec spec() {
         return read.spec();
     }
 
-    /** Fields of it that Mure does not have. */
+    /** Returns the spec's fields that Mure does not support. */
     public List<String> unknownFields() {
         return read.unknown();
     }
 
-    /** Whether an update is under way or paused: then its spec is not what all of its tasks run. */
+    /** True if an update is in progress or paused, in which case not all tasks run the current spec. */
     public boolean isUpdating() {
         return !updateState.isEmpty() && !updateState.endsWith("completed");
     }
 
-    /** Until it runs as before again. */
+    /** True from parking until the service runs as it did before. */
     public boolean isParked() {
         return parked;
     }
 
-    /** It is parked, and its way back was begun. */
+    /** True if the service is parked and its reverse import has started. */
     public boolean isReturning() {
         return returning;
     }
 
-    /** Whether Swarm is to run no task of it at the moment. */
+    /** True if the current spec makes Swarm run no tasks. */
     public boolean isStopped() {
         return present.hasGlobal()
                 ? present.getTask().getPlacement().getConstraintsList().contains(NOWHERE)
@@ -133,15 +137,15 @@ public final class SwarmService {
         return present.getReplicated().getReplicas();
     }
 
-    /** Of one that is parked: where its slots have their data, in their order. */
+    /** Returns the nodes that hold the data of a parked service's slots, in slot order. */
     public List<String> nodeIds() {
         return nodeIds;
     }
 
     /**
-     * The spec with which it ends its tasks and gives up its ports.
+     * Returns the JSON spec that stops the service's tasks and releases its ports.
      *
-     * @param back whether its way back begins with that
+     * @param reversing true if this update starts a reverse import
      */
     public String stopped(List<String> nodes, boolean back) {
         JsonObject spec = noted(nodes, back);
@@ -150,12 +154,17 @@ public final class SwarmService {
         return spec.toString();
     }
 
-    /** The spec on the way back: as it was before, and with the label until its tasks run. */
+    /**
+     * Returns the JSON spec for a reverse import: the original spec, which keeps the label until its tasks are running.
+     */
     public String resumed() {
         return noted(nodeIds, true).toString();
     }
 
-    /** The same with so many replicas, and further constraints in place of its preferences. */
+    /**
+     * Like {@link #resumedSpec}, but with the given number of replicas, and with additional constraints instead of
+     * placement preferences.
+     */
     public String steered(int replicas, List<String> constraints) {
         JsonObject spec = noted(nodeIds, true);
         placement(spec).remove("Preferences");
@@ -163,7 +172,7 @@ public final class SwarmService {
         return spec.toString();
     }
 
-    /** The spec as it was before. */
+    /** Returns the original JSON spec, without the label. */
     public String restored() {
         return original.toString();
     }
@@ -196,7 +205,7 @@ public final class SwarmService {
         return part(part(spec, "TaskTemplate"), "Placement");
     }
 
-    /** Made if it is not there. */
+    /** Returns the named child object, creating it if it is absent. */
     private static JsonObject part(JsonObject whole, String name) {
         if (!(whole.get(name) instanceof JsonObject)) {
             whole.add(name, new JsonObject());

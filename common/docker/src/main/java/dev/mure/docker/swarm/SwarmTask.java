@@ -5,10 +5,10 @@ import dev.mure.docker.InvalidFieldException;
 import java.util.Set;
 
 /**
- * A task of the swarm. States are Docker's words.
+ * A task of a Docker Swarm. States use Docker's names.
  *
- * @param slot 0 in a global service
- * @param nodeId empty while it waits for one
+ * @param slot 0 for a global service
+ * @param nodeId empty until the task is assigned to a node
  */
 public record SwarmTask(String serviceId, long slot, String nodeId, String state, String desired, String error) {
 
@@ -20,12 +20,12 @@ public record SwarmTask(String serviceId, long slot, String nodeId, String state
                 task.text("DesiredState"), status.text("Err"));
     }
 
-    /** Whether its node may run it, whatever it was told. */
+    /** True if the task may be running on its node, regardless of its desired state. */
     public boolean isAlive() {
         return !ENDED.contains(state) && !Set.of("new", "pending").contains(state);
     }
 
-    /** Whether it runs or is about to. Those of jobs are wanted complete. */
+    /** True if the task is running or about to run. The desired state of a job's tasks is {@code complete}. */
     public boolean isWanted() {
         return !ENDED.contains(state) && Set.of("ready", "running", "complete").contains(desired);
     }

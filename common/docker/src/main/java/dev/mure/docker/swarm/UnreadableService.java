@@ -7,17 +7,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A service of the swarm whose spec Mure cannot express, for example because it publishes an SCTP port.
+ * A Swarm service whose spec Mure cannot express, for example because it publishes an SCTP port.
  *
- * @param stack empty if it is in none
- * @param networks their ids
+ * @param stack empty if the service belongs to no stack
+ * @param networks the ids of its networks
  */
 public record UnreadableService(String name, String stack, List<String> networks, String reason) {
 
     /**
-     * Reads the little that an import needs to leave the service behind.
+     * Reads the few fields that an import needs in order to skip the service.
      *
-     * @throws InvalidFieldException the cause, if the service is parked: it must not be forgotten halfway
+     * @throws InvalidFieldException the given cause if the service is parked, because a partly imported service must
+     *     not be skipped
      */
     public static UnreadableService of(JsonObjectReader service, InvalidFieldException cause) throws InvalidFieldException {
         JsonObjectReader spec = service.object("Spec");

@@ -1,4 +1,4 @@
-/** What a real Docker Swarm answers, as values, and the specs with which its services stop and go on again. Pure. */
+/** Models the responses of a real Docker Swarm, and builds the specs that stop and resume its services. Pure. */
 @NullMarked
 package dev.mure.docker.swarm;
 

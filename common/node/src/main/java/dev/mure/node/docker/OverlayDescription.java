@@ -8,14 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** An overlay network as Docker's API shows it, on managers and on workers. */
+/** An overlay network as Docker's API represents it, on both managers and workers. */
 public record OverlayDescription(String id, String name, Instant created, Pool pool, boolean internal,
         boolean attachable, Map<String, Object> options, Map<String, Object> labels) {
 
     public static final String DRIVER = "overlay";
     public static final String SCOPE = "swarm";
 
-    /** The network's addresses. All but the subnet are empty unless a client sent them. */
+    /** The network's address pool. All fields except the subnet are empty unless a client sent them. */
     public record Pool(String subnet, String ipRange, String gateway, Map<String, Object> auxiliaryAddresses) {
 
         private TemplateObject toDocument() {
@@ -24,7 +24,7 @@ public record OverlayDescription(String id, String name, Instant created, Pool p
                 pool.put("IPRange", ipRange);
             }
             if (gateway.isEmpty()) {
-                // Each node has a gateway of its own.
+                // Each node has its own gateway.
                 pool.leaveOut("Gateway", "");
             } else {
                 pool.put("Gateway", gateway);

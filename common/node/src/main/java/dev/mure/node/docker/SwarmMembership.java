@@ -1,9 +1,12 @@
 package dev.mure.node.docker;
 
-/** Error messages for the {@code docker swarm} commands that change a node's membership. Their status is 503. */
+/**
+ * Error messages for the {@code docker swarm} commands that change a node's membership. They are returned with HTTP
+ * status 503.
+ */
 public final class SwarmMembership {
 
-    /** Installers match this sentence to learn that the node needs no setup. */
+    /** Installers match this sentence to detect that the node needs no setup. */
     private static final String MEMBER = "This node is already part of a swarm.";
 
     private SwarmMembership() {}

@@ -1,4 +1,4 @@
-/** The parts of Docker's API that managers and agents must serve alike. */
+/** The parts of Docker's API that managers and agents must serve identically. */
 @NullMarked
 package dev.mure.node.docker;
 

@@ -19,12 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** Asks a program {@code docker-credential-NAME}, which keeps logins for Docker. */
+/** Runs a Docker credential helper, an executable named {@code docker-credential-NAME} that stores registry logins. */
 final class CredentialHelper {
 
     private static final String PREFIX = "docker-credential-";
     private static final String NOT_FOUND = "credentials not found in native keychain";
-    /** Username of a login whose secret is an identity token. */
+    /** The username that marks a login whose secret is an identity token. */
     private static final String TOKEN = "<token>";
     private static final int MAX_ANSWER = 1 << 16;
 
@@ -39,10 +39,11 @@ final class CredentialHelper {
     }
 
     /**
-     * Looks for a helper; empty if it is not installed.
+     * Finds a helper; returns empty if it is not installed.
      *
-     * @param environment what it has of its own besides ours; it is looked for in {@code PATH}
-     * @param limit for its answer
+     * @param environment variables added to the helper's inherited environment; its {@code PATH} is searched for the
+     *     helper
+     * @param timeout the maximum time to wait for the helper's response
      */
     static Optional<CredentialHelper> find(String name, Map<String, String> environment, Duration limit) {
         return Stream.of(environment.getOrDefault("PATH", "").split(File.pathSeparator, -1))
@@ -58,9 +59,9 @@ final class CredentialHelper {
     }
 
     /**
-     * The login that it has under that key; empty if it has none.
+     * Returns the login stored under the key; empty if there is none.
      *
-     * @throws IOException if it does not do its work; the message says which helper
+     * @throws IOException if the helper fails; the message names the helper
      */
     Optional<StoredLogin> get(String key) throws IOException, InterruptedException {
         ProcessBuilder command =
@@ -91,7 +92,7 @@ final class CredentialHelper {
         try (OutputStream in = process.getOutputStream()) {
             in.write(key.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
-            // One that does not read to the end may answer all the same.
+            // A helper that does not read all of its input may still respond.
         }
         return new String(process.getInputStream().readNBytes(MAX_ANSWER), StandardCharsets.UTF_8);
     }
@@ -109,7 +110,7 @@ final class CredentialHelper {
                 }
             }
         } catch (IOException | IllegalStateException e) {
-            // Without the cause, which may quote the answer.
+            // Omit the cause, because it may quote the response.
             throw failed("its answer is not JSON");
         }
         String username = texts.getOrDefault("Username", "");

@@ -13,22 +13,22 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What Docker's {@code config.json} says of logins.
+ * The login settings in Docker's {@code config.json}.
  *
- * @param auths logins in the file itself, by registry; the keys are as they were written
- * @param store name of the credential helper for all registries; empty if there is none
- * @param helpers names of credential helpers for single registries
+ * @param auths the logins stored in the file itself, keyed by registry exactly as written
+ * @param store the name of the default credential helper; empty if there is none
+ * @param helpers the names of credential helpers for individual registries
  */
 record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, String> helpers) {
 
     static final DockerConfig EMPTY = new DockerConfig(Map.of(), "", Map.of());
 
-    /** The helper to ask for a registry's login; empty if the file has them. */
+    /** Returns the credential helper for a registry; empty if its login is stored in the file. */
     Optional<String> helper(String registry) {
         return Optional.of(helpers.getOrDefault(RegistryName.address(registry), store)).filter(name -> !name.isEmpty());
     }
 
-    /** The login that the file itself has for a registry. */
+    /** Returns the login for a registry that is stored in the file itself. */
     Optional<StoredLogin> login(String registry) {
         String key = RegistryName.address(registry);
         return Optional.ofNullable(auths.get(key))
@@ -40,16 +40,16 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
                 .filter(login -> !login.isEmpty());
     }
 
-    /** Older clients wrote {@code https://HOST/v1/}. */
+    /** Returns the host of a registry key. Older clients wrote keys as {@code https://HOST/v1/}. */
     private static String host(String key) {
         String host = key.replaceFirst("^https?://", "").replaceFirst("/.*", "");
         return host.equals(RegistryName.HUB) ? RegistryName.OLD_HUB : host;
     }
 
     /**
-     * Reads the file's text.
+     * Parses the content of the file.
      *
-     * @throws IOException if it is not what Docker writes; its message goes on after the file's name and a colon
+     * @throws IOException if it is not in Docker's format; the message is phrased to follow the file name and a colon
      */
     static DockerConfig parse(String text) throws IOException {
         if (text.isBlank()) {
@@ -70,13 +70,13 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
             }
             in.endObject();
         } catch (MalformedJsonException | EOFException | IllegalStateException e) {
-            // The library's messages begin with what it expected and end with a link.
+            // Replace the library's message, which starts with the expected token and ends with a link.
             throw new IOException("it is not JSON as Docker writes it: mend it, or log in anew", e);
         }
         return new DockerConfig(Map.copyOf(auths), store, Map.copyOf(helpers));
     }
 
-    /** Reads one value of an object. */
+    /** Reads the value of one member of a JSON object. */
     private interface Member {
         void read(String name) throws IOException;
     }
@@ -124,7 +124,7 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
         }
     }
 
-    /** Without a cause, which would quote it. */
+    /** Returns the error for an invalid login. It has no cause, because the cause would quote the credentials. */
     private static IOException noLogin(String registry) {
         return new IOException(
                 "\"auth\" of " + registry + " is no login: run '" + RegistryName.loginCommand(registry) + "' again");

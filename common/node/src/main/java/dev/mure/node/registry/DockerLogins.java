@@ -10,21 +10,22 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The logins of this machine's user, as Docker's client finds them: in {@code $DOCKER_AUTH_CONFIG}, in {@code config.json}, and with its
- * credential helpers. Looked up anew each time, for they are renewed while we run.
+ * Finds the local user's registry logins the way Docker's client does: in {@code $DOCKER_AUTH_CONFIG}, in
+ * {@code config.json}, and through credential helpers. Nothing is cached, because logins may be renewed while the
+ * process runs.
  */
 public final class DockerLogins {
 
-    /** Some ask the user for a password. */
+    /** Generous, because some helpers prompt the user for a password. */
     private static final Duration HELPER_LIMIT = Duration.ofSeconds(30);
 
-    /** Of nobody. */
+    /** An instance without any logins. */
     public static final DockerLogins NONE = new DockerLogins(Path.of("/nonexistent"), "", Map.of(), HELPER_LIMIT);
 
     private static final String VARIABLE = "DOCKER_AUTH_CONFIG";
     private static final String HOME = "HOME";
     private static final String PATH = "PATH";
-    /** Where a shell would look that a service manager does not, too. */
+    /** Appended to PATH, because a service manager's PATH may lack directories that a shell would search. */
     private static final String USUAL_DIRECTORIES =
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin";
 
@@ -34,10 +35,12 @@ public final class DockerLogins {
     private final Duration helperLimit;
 
     /**
-     * Those in one directory.
+     * Creates an instance for one config directory.
      *
-     * @param inVariable what has the same form and goes first; empty if there is nothing
-     * @param helperEnvironment {@code HOME} and {@code PATH} of the credential helpers, which look for their data and for other programs there
+     * @param inlineConfig content in the format of {@code config.json} that takes precedence over the file; empty if
+     *     there is none
+     * @param helperEnvironment {@code HOME} and {@code PATH} for the credential helpers, which use them to find their
+     *     data and other executables
      */
     DockerLogins(Path directory, String inVariable, Map<String, String> helperEnvironment, Duration helperLimit) {
         this.file = directory.resolve("config.json");
@@ -46,7 +49,10 @@ public final class DockerLogins {
         this.helperLimit = helperLimit;
     }
 
-    /** Those of the user whose environment that is: in {@code $DOCKER_CONFIG}, else in {@code ~/.docker}. A service has no {@code HOME}. */
+    /**
+     * Returns the logins of the user with this environment: from {@code $DOCKER_CONFIG}, otherwise from
+     * {@code ~/.docker}. A system service has no {@code HOME}.
+     */
     public static DockerLogins of(Map<String, String> environment) {
         String given = environment.getOrDefault(HOME, "");
         String home = given.isEmpty() ? System.getProperty("user.home", "/") : given;
@@ -59,10 +65,10 @@ public final class DockerLogins {
     }
 
     /**
-     * The login for a registry; empty if the user has none.
+     * Returns the login for a registry; empty if the user has none.
      *
      * @param registry see {@link RegistryName#of}
-     * @throws IOException if that can't be told; its message is one line for the user
+     * @throws IOException if the lookup fails; the message is one line for the user
      */
     public Optional<StoredLogin> find(String registry) throws IOException, InterruptedException {
         Optional<IOException> trouble = Optional.empty();

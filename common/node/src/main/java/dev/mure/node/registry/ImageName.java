@@ -3,14 +3,11 @@ package dev.mure.node.registry;
 import java.util.Optional;
 
 /**
- * The name of an image taken apart, as engines read it.
+ * An image reference, parsed the way container engines parse it.
  *
- * @param name
- *            registry and repository as written
- * @param tag
- *            empty if there is none
- * @param digest
- *            `sha256:…`, empty if there is none
+ * @param name the registry and repository as written
+ * @param tag empty if there is none
+ * @param digest `sha256:…`; empty if there is none
  */
 public record ImageName(String name, Optional<String> tag, Optional<String> digest) {
 
@@ -23,48 +20,54 @@ public record ImageName(String name, Optional<String> tag, Optional<String> dige
                 at >= 0 ? Optional.of(reference.substring(at + 1)) : Optional.empty());
     }
 
-    /** The same name for exactly that image; one that names an image exactly already is left as it is. */
+    /** Returns this reference pinned to the digest; unchanged if it already has a digest. */
     public ImageName pinnedTo(String wanted) {
         return digest.isPresent() ? this : new ImageName(name, tag, Optional.of(wanted));
     }
 
-    /** What its tag says now. */
+    /** Returns this reference without its digest, so that it denotes the tag's current image. */
     public ImageName withoutDigest() {
         return new ImageName(name, tag, Optional.empty());
     }
 
-    /** What the registry is asked for: the digest if there is one, never all tags there are. */
+    /**
+     * Returns the version to request from the registry: the digest, otherwise the tag, otherwise `latest`. Never empty,
+     * which would request all tags.
+     */
     public String version() {
         return digest.or(() -> tag).orElse("latest");
     }
 
-    /** Whether both are names of one repository: `web` is `docker.io/library/web`. */
+    /** True if both references are in the same repository: `web` is `docker.io/library/web`. */
     public boolean isOfRepository(ImageName other) {
         return repository().equals(other.repository());
     }
 
-    /** As a user writes it. */
+    /** Returns the reference as a user writes it. */
     public String reference() {
         return name + tag.map(text -> ":" + text).orElse("") + digest.map(text -> "@" + text).orElse("");
     }
 
-    /** The registry that it comes from. */
+    /** Returns the registry that hosts the image. */
     public String registry() {
         return RegistryName.of(name);
     }
 
-    /** With everything that engines add where it is left out: {@code web} is {@code docker.io/library/web:latest}. */
+    /**
+     * Returns the fully qualified reference, with the defaults that engines add: {@code web} becomes
+     * {@code docker.io/library/web:latest}.
+     */
     public String full() {
         String exact = reference().substring(name.length());
         return repository() + (exact.isEmpty() ? ":latest" : exact);
     }
 
-    /** Whether two names mean one image. */
+    /** True if two references are equal once fully qualified. */
     public static boolean same(String some, String other) {
         return some.equals(other) || parse(some).full().equals(parse(other).full());
     }
 
-    /** The repository within its registry: {@code library/web} for {@code web}. */
+    /** Returns the repository path within the registry: {@code library/web} for {@code web}. */
     public String path() {
         int slash = name.indexOf('/');
         String path = slash > 0 && RegistryName.isHost(name.substring(0, slash)) ? name.substring(slash + 1) : name;

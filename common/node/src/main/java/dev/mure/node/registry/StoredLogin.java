@@ -1,11 +1,11 @@
 package dev.mure.node.registry;
 
 /**
- * A login as it was found. Never printed with its secrets.
+ * A stored registry login. Its string form never includes secrets.
  *
- * @param username empty with a token
- * @param password empty with a token
- * @param identityToken in place of a password; empty if there is none
+ * @param username empty if a token is used
+ * @param password empty if a token is used
+ * @param identityToken used instead of a password; empty if there is none
  */
 public record StoredLogin(String username, String password, String identityToken) {
 

@@ -1,4 +1,4 @@
-/** How a user of this machine logs in to the registries of images, as {@code docker login} left it. */
+/** Finds the local user's image registry credentials, as stored by {@code docker login}. */
 @NullMarked
 package dev.mure.node.registry;
 

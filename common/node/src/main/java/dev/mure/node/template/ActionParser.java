@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what stands between <code>{{</code> and <code>}}</code>. */
+/** Parses a template action: the text between <code>{{</code> and <code>}}</code>. */
 final class ActionParser {
     private static final int MAX_DEPTH = 100;
 
@@ -16,13 +16,15 @@ final class ActionParser {
     private int at;
     private int depth;
 
-    /** @param moreFunctions that only this template knows */
+    /**
+     * @param customFunctions the names of functions that are specific to this template
+     */
     ActionParser(String source, Set<String> moreFunctions) {
         this.source = source;
         this.moreFunctions = moreFunctions;
     }
 
-    /** Takes a word if it comes next. */
+    /** Consumes the token if it comes next. */
     boolean take(String word) {
         skipBlanks();
         int end = at + word.length();
@@ -32,7 +34,9 @@ final class ActionParser {
         return comes;
     }
 
-    /** The variable that comes next; empty if something else does, or if it is only looked at and not set. */
+    /**
+     * Consumes and returns the next variable if it is the target of an assignment; otherwise returns an empty string.
+     */
     String assigned() {
         skipBlanks();
         int start = at;
@@ -47,19 +51,19 @@ final class ActionParser {
         return "";
     }
 
-    /** Everything up to the end as one value; an action without one is refused. */
+    /** Parses the rest of the action as one pipeline; rejects an empty action. */
     Expression last() {
         Expression value = pipeline();
         end();
         return value;
     }
 
-    /** The fields of the dot that were read so far, each with the fields of it. */
+    /** Returns the field paths on the dot that have been parsed so far. */
     List<List<String>> fieldsOfDot() {
         return fieldsOfDot;
     }
 
-    /** Refuses what is left. */
+    /** Rejects any remaining input. */
     void end() {
         skipBlanks();
         if (at < source.length()) {
@@ -76,9 +80,9 @@ final class ActionParser {
     }
 
     /**
-     * A function with its arguments, or one value.
+     * Parses a function call with its arguments, or a single operand.
      *
-     * @param piped its last argument, from before the bar
+     * @param piped the previous stage of the pipeline, passed as the last argument
      */
     private Expression command(@Nullable Expression piped) {
         skipBlanks();
@@ -138,7 +142,7 @@ final class ActionParser {
         return new Expression.Dot();
     }
 
-    /** The fields that follow a value, each after its dot. */
+    /** Parses the chain of field accesses that follows a value. */
     private Expression fields(int start, Expression of) {
         Expression value = of;
         List<String> names = new ArrayList<>();
@@ -202,7 +206,7 @@ final class ActionParser {
         return word.equals("true") || word.equals("false") || word.equals("nil");
     }
 
-    /** All up to the next blank, bar or parenthesis. */
+    /** Returns the text up to the next whitespace, pipe or closing parenthesis. */
     private String word(int start) {
         int end = start;
         while (end < source.length() && !Character.isWhitespace(source.charAt(end)) && source.charAt(end) != '|'

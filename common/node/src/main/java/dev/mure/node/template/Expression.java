@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Something in an action of a template that has a value. */
+/** An expression in a template action. */
 interface Expression {
 
     @Nullable Object value(TemplateScope scope);
@@ -31,7 +31,7 @@ interface Expression {
         }
     }
 
-    /** Of an object it must be known; a label that is missing has no value. */
+    /** A field access. An object must declare the field, whereas a missing map key yields no value. */
     record Field(Expression of, String name) implements Expression {
         @Override
         public @Nullable Object value(TemplateScope scope) {

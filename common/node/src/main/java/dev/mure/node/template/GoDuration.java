@@ -3,9 +3,12 @@ package dev.mure.node.template;
 import java.math.BigDecimal;
 import java.time.Duration;
 
-/** Durations as Go writes them, and so Docker: {@code 10s}, {@code 1m30s}, {@code 1.5h}, {@code 500ms}. */
+/**
+ * Parses and formats durations in the notation of Go, and therefore of Docker: {@code 10s}, {@code 1m30s},
+ * {@code 1.5h}, {@code 500ms}.
+ */
 public final class GoDuration {
-    /** What is accepted, for error messages. */
+    /** Description of the accepted format, for error messages. */
     public static final String EXPECTED = "a duration such as 10s, 1m30s, 1.5h or 500ms";
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -13,9 +16,9 @@ public final class GoDuration {
     private GoDuration() {}
 
     /**
-     * Reads a duration that is not negative.
+     * Parses a non-negative duration.
      *
-     * @throws IllegalArgumentException when the text is not one
+     * @throws IllegalArgumentException if the string is not such a duration
      */
     public static Duration parse(String text) {
         if (text.equals("0")) {
@@ -35,7 +38,7 @@ public final class GoDuration {
             while (at < text.length() && !isPartOfNumber(text.charAt(at))) {
                 at++;
             }
-            // A dot alone or two dots are refused by the decimal's own rules.
+            // BigDecimal rejects a lone dot or two dots.
             BigDecimal count = new BigDecimal(text.substring(number, unit));
             nanos = nanos.add(count.multiply(BigDecimal.valueOf(nanosOf(text.substring(unit, at)))));
         }
@@ -62,7 +65,10 @@ public final class GoDuration {
         };
     }
 
-    /** As Go prints it: {@code 10s}, {@code 1m30s}, {@code 1h0m0s}, {@code 1.5s}, {@code 500ms}, {@code 0s}. */
+    /**
+     * Formats a duration as Go does: {@code 10s}, {@code 1m30s}, {@code 1h0m0s}, {@code 1.5s}, {@code 500ms},
+     * {@code 0s}.
+     */
     public static String print(Duration duration) {
         long nanos = duration.toNanos();
         if (nanos == 0) {

@@ -9,16 +9,19 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes trees of objects, maps, lists, strings, numbers, durations (as nanoseconds, like Go), booleans and null. */
+/**
+ * Serializes trees of objects, maps, lists, strings, numbers, durations (as nanoseconds, like Go), booleans and null to
+ * JSON.
+ */
 public final class JsonTreeWriter {
     private JsonTreeWriter() {}
 
-    /** On one line. */
+    /** Returns the JSON on a single line. */
     public static String compact(@Nullable Object value) {
         return print(value, "");
     }
 
-    /** Indented by four, as {@code inspect} shows it. */
+    /** Returns the JSON indented by four spaces, as in {@code inspect} output. */
     public static String indented(@Nullable Object value) {
         return print(value, "    ");
     }

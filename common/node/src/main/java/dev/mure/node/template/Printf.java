@@ -5,7 +5,7 @@ import java.math.RoundingMode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Go's {@code printf} with the verbs that fit the values of a tree. */
+/** Implements Go's {@code printf} for the verbs that apply to template values. */
 final class Printf {
     private static final int MAX_WIDTH = 1000;
     private static final int DECIMALS = 6;

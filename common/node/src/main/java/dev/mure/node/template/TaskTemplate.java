@@ -9,12 +9,12 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * What is filled in for each task, as Docker does it: the content of a secret or config with the template driver {@code golang}, or a value of
- * a spec.
+ * A template that is rendered for each task, as in Docker: the content of a secret or config with the template driver
+ * {@code golang}, or a value in a spec.
  */
 public final class TaskTemplate {
 
-    /** The one driver that there is. */
+    /** The only supported template driver. */
     public static final String DRIVER = "golang";
 
     private static final String ENV = "env";
@@ -23,7 +23,10 @@ public final class TaskTemplate {
     private static final String JOIN = "join";
     private static final TemplateObject SHAPE =
             new Task("", "", Map.of(), new Node("", "", "", ""), "", "", 0).document();
-    /** Other braces are text: many programs have templates of their own. */
+    /**
+     * Matches actions that reference the service, node or task. Other braces are literal text, because many
+     * applications have their own templates.
+     */
     private static final Pattern SAYS_OF_ITS_TASK =
             Pattern.compile("\\{\\{[^}]*\\.(?:Service|Node|Task)\\b[^}]*}}", Pattern.DOTALL);
 
@@ -36,7 +39,7 @@ public final class TaskTemplate {
         }
     }
 
-    /** What a template can say of its task. */
+    /** The task data that a template can reference. */
     public record Task(String serviceId, String serviceName, Map<String, String> serviceLabels, Node node, String id,
             String name, long slot) {
 
@@ -49,24 +52,24 @@ public final class TaskTemplate {
         }
     }
 
-    /** What else the service of a task has. */
+    /** Gives a template access to the service's variables, secrets and configs. */
     public interface Lookup {
 
-        /** The value of a variable; nothing if there is none. */
+        /** Returns the value of an environment variable; empty if it is not set. */
         Optional<String> variable(String name);
 
         /**
-         * The content of a secret as it was made, by its target.
+         * Returns the unrendered content of the secret with the given target.
          *
-         * @throws Unfillable if it is no text
+         * @throws RenderException if the content is not text
          */
         Optional<String> secret(String target) throws Unfillable;
 
-        /** The same of a config. */
+        /** Returns the unrendered content of the config with the given target. */
         Optional<String> config(String target) throws Unfillable;
     }
 
-    /** Why a template can't be filled in for a task. Tells nothing of what is in secrets. */
+    /** Thrown when a template cannot be rendered for a task. The message never reveals the content of secrets. */
     public static final class Unfillable extends IllegalArgumentException {
 
         private static final long serialVersionUID = 1L;
@@ -76,7 +79,7 @@ public final class TaskTemplate {
         }
     }
 
-    /** One that is asked for by its name and is not there is a mistake. */
+    /** A label map that treats access to a missing label as an error. */
     private static final class Labels extends LinkedHashMap<String, String> {
 
         private static final long serialVersionUID = 1L;
@@ -104,33 +107,33 @@ public final class TaskTemplate {
     }
 
     /**
-     * Reads the content of a secret or config.
+     * Parses the content of a secret or config.
      *
-     * @throws TemplateException if it can't be filled in for any task
+     * @throws TemplateException if the template is invalid for every task
      */
     public static TaskTemplate parse(String source) {
         return new TaskTemplate(source, Set.of(ENV, SECRET, CONFIG, JOIN));
     }
 
-    /** Whether a value of a spec is to be filled in. */
+    /** True if a spec value is a template that must be rendered. */
     public static boolean isValue(String text) {
         return text.contains("{{") && SAYS_OF_ITS_TASK.matcher(text).find();
     }
 
     /**
-     * Fills in a value of a spec.
+     * Renders a spec value.
      *
-     * @throws TemplateException if that can't be done for any task
-     * @throws Unfillable if the task lacks what it asks for
+     * @throws TemplateException if the template is invalid for every task
+     * @throws RenderException if the template references something that the task lacks
      */
     public static String fillInValue(String value, Task task) {
         return new TaskTemplate(value, Set.of(JOIN)).fillIn(task, Map.of(JOIN, TaskTemplate::join));
     }
 
     /**
-     * The text for a task.
+     * Renders the template for a task.
      *
-     * @throws Unfillable if the task lacks what it asks for
+     * @throws RenderException if the template references something that the task lacks
      */
     public String fillIn(Task task, Lookup lookup) {
         Map<String, Function<List<String>, String>> functions = Map.of(
@@ -145,14 +148,14 @@ public final class TaskTemplate {
         try {
             return template.render(task.document(), functions);
         } catch (IllegalArgumentException e) {
-            // The words of others may have what is in a secret.
+            // Replace other exceptions, because their messages may contain secret content.
             throw e instanceof Unfillable known
                     ? known
                     : new Unfillable("a function or field in it does not fit the value that it is used on");
         }
     }
 
-    /** Docker's, for these templates, has the separator first. */
+    /** Docker's {@code join} for these templates takes the separator first. */
     private static String join(List<String> arguments) {
         return arguments.isEmpty()
                 ? ""
@@ -168,7 +171,7 @@ public final class TaskTemplate {
 
     private String found(String kind, String target, Function<String, Optional<String>> among) {
         return among.apply(target).orElseThrow(() -> new Unfillable("its service has no " + kind + " with "
-        // One that was put together may hold a secret.
+        // Name the target only if it is a literal: a computed one may contain a secret.
                 + (source.contains('"' + target + '"') ? "the target " + target : "such a target")));
     }
 }

@@ -8,7 +8,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Go's templates: fields, variables, {@code if}, {@code with}, {@code range}, pipes, and the functions of {@link TemplateFunctions}.
+ * Implements Go's templates: fields, variables, {@code if}, {@code with}, {@code range}, pipelines, and the functions
+ * in {@link TemplateFunctions}.
  */
 public final class Template {
     private static final int MAX_DEPTH = 100;
@@ -16,17 +17,17 @@ public final class Template {
     private final String source;
     private final List<TemplateNode> parts;
     private final Set<String> moreFunctions;
-    /** Null if anything may be filled in. */
+    /** An object with the fields that the data will have; null if they are unknown. */
     private final @Nullable TemplateObject shape;
     private final boolean escapes;
     private int at;
-    /** Where the last action began. */
+    /** Offset of the most recent action, for error messages. */
     private int lastAction;
     private int depth;
-    /** How many blocks around this place have another dot than the whole. */
+    /** Number of enclosing blocks that rebind the dot. */
     private int otherDots;
     private boolean trimsNext;
-    /** The action that ended the last block: {@code else …} or {@code end}; empty at the end of the source. */
+    /** The action that ended the most recent block: {@code else …} or {@code end}; empty at the end of the source. */
     private String terminator = "";
 
     private Template(String source, @Nullable TemplateObject shape, Set<String> moreFunctions, boolean escapes) {
@@ -38,38 +39,40 @@ public final class Template {
     }
 
     /**
-     * Reads a template that was given to {@code --format}. As Docker does, {@code \t} and {@code \n} in it stand for a tab and a line end.
+     * Parses a template passed to {@code --format}. As in Docker, {@code \t} and {@code \n} are replaced by a tab and a
+     * newline.
      *
-     * @throws TemplateException with a line that says what is wrong
+     * @throws TemplateException with a one-line message if the template is invalid
      */
     public static Template parse(String source) {
         return new Template(source, null, Set.of(), true);
     }
 
     /**
-     * The same where it is known what will be filled in.
+     * Parses a {@code --format} template and validates its field references.
      *
-     * @param shape any object with the same fields
+     * @param shape any object with the same fields as the data
      */
     public static Template parse(String source, TemplateObject shape) {
         return new Template(source, shape, Set.of(), true);
     }
 
     /**
-     * Reads a template that is a whole text, in which a backslash is one.
+     * Parses a template for a whole text, in which backslashes are literal.
      *
-     * @param shape any object with the fields of what will be filled in
-     * @param functions the names of those that it has beside the usual ones
-     * @throws TemplateException with a line that says what is wrong
+     * @param shape any object with the same fields as the data
+     * @param functions the names of the functions available in addition to the standard ones
+     * @throws TemplateException with a one-line message if the template is invalid
      */
     static Template parseText(String source, TemplateObject shape, Set<String> functions) {
         return new Template(source, shape, functions, false);
     }
 
     /**
-     * Fills the template in.
+     * Renders the template.
      *
-     * @throws IllegalArgumentException with a line that says what does not fit the data, for example a field that it does not have
+     * @throws IllegalArgumentException with a one-line message if the template does not match the data, for example
+     *     because a field does not exist
      */
     public String render(Object data) {
         return render(data, Map.of());
@@ -206,7 +209,7 @@ public final class Template {
         return inner;
     }
 
-    /** What stands behind {@code else}, up to the end of the block; nothing if there is none. */
+    /** Parses the {@code else} branch up to the end of the block; empty if there is none. */
     private List<TemplateNode> otherwise(String keyword) {
         ActionParser end = new ActionParser(terminator, moreFunctions);
         if (end.take("end")) {

@@ -1,6 +1,6 @@
 package dev.mure.node.template;
 
-/** A template that can't be read. */
+/** Thrown when a template cannot be parsed. */
 public final class TemplateException extends IllegalArgumentException {
 
     private static final long serialVersionUID = 1L;
@@ -12,7 +12,7 @@ public final class TemplateException extends IllegalArgumentException {
         this.line = line;
     }
 
-    /** Where it is, from 1 on. */
+    /** Returns the 1-based line of the error. */
     public long line() {
         return line;
     }

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The functions of templates: those of Go and those that Docker adds. */
+/** The template functions: Go's built-in functions and those that Docker adds. */
 final class TemplateFunctions {
     private static final List<String> NAMES = List.of("and", "eq", "ge", "gt", "index", "join", "json", "le", "len",
             "lower", "lt", "ne", "not", "or", "pad", "print", "printf", "println", "split", "title", "truncate",
@@ -20,9 +20,9 @@ final class TemplateFunctions {
     private TemplateFunctions() {}
 
     /**
-     * Refuses a name that no function has.
+     * Rejects an unknown function name.
      *
-     * @param more those that only this template knows
+     * @param customFunctions the names of functions that are specific to this template
      */
     static void requireKnown(String name, Set<String> more) {
         if (!NAMES.contains(name) && !more.contains(name)) {
@@ -32,10 +32,10 @@ final class TemplateFunctions {
         }
     }
 
-    /** The result of a function. */
+    /** Calls a function and returns its result. */
     static @Nullable Object apply(String function, List<@Nullable Object> arguments) {
         return switch (function) {
-            // Where one of them decides, the others are not looked at.
+            // The caller short-circuits; if no earlier argument decides, the last one is the result.
             case "and", "or" -> argument(function, arguments, arguments.size() - 1);
             case "not" -> !TemplateValues.isTrue(argument(function, arguments, 0));
             case "eq" -> isAnyEqual(function, arguments);
@@ -88,7 +88,7 @@ final class TemplateFunctions {
         throw new IllegalArgumentException("'" + function + "' needs a number from 0 to 1000");
     }
 
-    /** Whether the first is equal to one of the others. What is not there is equal to nothing. */
+    /** True if the first argument equals any of the others. A missing value equals nothing. */
     private static boolean isAnyEqual(String function, List<@Nullable Object> arguments) {
         Object first = argument(function, arguments, 0);
         argument(function, arguments, 1);

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A piece of a template that writes something. */
+/** A node of a parsed template. */
 interface TemplateNode {
 
     void write(TemplateScope scope, StringBuilder out);
 
-    /** Writes several, in their order. */
+    /** Writes the nodes in order. */
     static void writeAll(List<TemplateNode> parts, TemplateScope scope, StringBuilder out) {
         for (TemplateNode part : parts) {
             part.write(scope, out);
@@ -31,9 +31,9 @@ interface TemplateNode {
     }
 
     /**
-     * {@code $x := …} and {@code $x = …}.
+     * {@code $x := …} or {@code $x = …}.
      *
-     * @param declares whether the variable is a new one
+     * @param declares true if the variable is newly declared
      */
     record Assignment(String variable, boolean declares, Expression value) implements TemplateNode {
         @Override
@@ -47,10 +47,10 @@ interface TemplateNode {
     }
 
     /**
-     * {@code if} and {@code with}.
+     * {@code if} or {@code with}.
      *
-     * @param variable that gets the value; empty for none
-     * @param movesDot whether the value is the dot inside, as with {@code with}
+     * @param variable the variable that receives the value; empty for none
+     * @param rebindsDot true if the value becomes the dot inside the block, as in {@code with}
      */
     record Choice(String variable, Expression condition, boolean movesDot, List<TemplateNode> then, List<TemplateNode> otherwise)
             implements
@@ -70,8 +70,8 @@ interface TemplateNode {
     /**
      * {@code range}.
      *
-     * @param key variable that gets the position or the key; empty for none
-     * @param element variable that gets the element; empty for none
+     * @param key the variable that receives the index or key; empty for none
+     * @param element the variable that receives the element; empty for none
      */
     record Range(String key, String element, Expression all, List<TemplateNode> each, List<TemplateNode> otherwise) implements TemplateNode {
         @Override

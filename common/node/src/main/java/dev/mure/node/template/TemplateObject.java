@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object whose fields are known, as {@code inspect} shows it. Like Go's structs it has fields that JSON leaves out when there is nothing
- * in them, and templates know them all the same.
+ * An object with a fixed set of fields, as shown by {@code inspect}. Like a Go struct, it can have fields that are
+ * omitted from JSON when empty but remain accessible to templates.
  */
 public final class TemplateObject {
     private final Map<String, @Nullable Object> fields = new LinkedHashMap<>();
@@ -21,23 +21,23 @@ public final class TemplateObject {
         return this;
     }
 
-    /** Sets a field that is only for templates, because there is nothing in it. */
+    /** Sets an empty field that is omitted from JSON but visible to templates. */
     public TemplateObject leaveOut(String name, @Nullable Object nothing) {
         leftOut.add(name);
         return put(name, nothing);
     }
 
     /**
-     * Sets a field to an object that is not there.
+     * Sets a field to an absent object, like a nil pointer in Go.
      *
-     * @param shape any object with the fields that it would have
+     * @param shape any object with the fields that the absent object would have
      */
     public TemplateObject leaveOutObject(String name, TemplateObject shape) {
         shape.absent = true;
         return leaveOut(name, shape);
     }
 
-    /** A field that is set to an object. */
+    /** Returns the value of a field that holds an object. */
     public TemplateObject object(String name) {
         if (get(name) instanceof TemplateObject object) {
             return object;
@@ -49,7 +49,7 @@ public final class TemplateObject {
         return absent;
     }
 
-    /** Refuses a field that no such object has. */
+    /** Rejects a field name that this object does not declare. */
     void require(String name) {
         if (!fields.containsKey(name)) {
             StringBuilder names = new StringBuilder();
@@ -60,7 +60,7 @@ public final class TemplateObject {
         }
     }
 
-    /** Refuses a field of a field that no such object has, as far as that can be said of any. */
+    /** Rejects a path of nested fields that does not exist, as far as the object's shape determines that. */
     void require(List<String> names) {
         Object owner = this;
         for (String name : names) {
@@ -71,14 +71,14 @@ public final class TemplateObject {
         }
     }
 
-    /** What is in a field. An object that is not there has nothing in its fields, but what is asked of it is not so. */
+    /** Returns the value of a field. The fields of an absent object are null, except that booleans keep their value. */
     @Nullable Object get(String name) {
         require(name);
         Object value = fields.get(name);
         return absent && !(value instanceof Boolean) ? null : value;
     }
 
-    /** The fields that JSON has. */
+    /** Returns the fields that appear in JSON. */
     public Map<String, @Nullable Object> shown() {
         Map<String, @Nullable Object> shown = new LinkedHashMap<>(fields);
         shown.keySet().removeAll(leftOut);

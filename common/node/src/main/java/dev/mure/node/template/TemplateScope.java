@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What a part of a template sees while it is filled in: the dot, and the variables of this block and those around it. */
+/**
+ * The context in which a part of a template is rendered: the dot, and the variables of this block and the enclosing
+ * blocks.
+ */
 final class TemplateScope {
     private final @Nullable TemplateScope around;
     private final @Nullable Object dot;
@@ -21,9 +24,9 @@ final class TemplateScope {
     }
 
     /**
-     * That of the whole template; {@code $} is the data.
+     * Returns the root scope, in which {@code $} is the data.
      *
-     * @param functions that win over those of the same name that all templates know
+     * @param functions custom functions, which override standard functions of the same name
      */
     static TemplateScope of(Object data, Map<String, Function<List<String>, String>> functions) {
         TemplateScope scope = new TemplateScope(null, data, functions);
@@ -31,7 +34,7 @@ final class TemplateScope {
         return scope;
     }
 
-    /** That of a block. */
+    /** Returns the scope of a nested block. */
     TemplateScope inner(@Nullable Object innerDot) {
         return new TemplateScope(this, innerDot, functions);
     }

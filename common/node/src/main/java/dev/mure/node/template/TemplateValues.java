@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** How templates see the values of a tree: objects, maps, lists, texts, numbers, durations, booleans and null. */
+/** Defines how templates treat values: objects, maps, lists, strings, numbers, durations, booleans and null. */
 final class TemplateValues {
     private static final String NO_VALUE = "<no value>";
 
     private TemplateValues() {}
 
-    /** As an action prints it. */
+    /** Formats a value as an action prints it. */
     static String show(@Nullable Object value) {
         return switch (value) {
             case null -> NO_VALUE;
@@ -26,7 +26,7 @@ final class TemplateValues {
         };
     }
 
-    /** Whether {@code if} goes into its block: not for what is empty, zero or not there. */
+    /** Returns the truth value for {@code if}: false for empty, zero and missing values. */
     static boolean isTrue(@Nullable Object value) {
         return switch (value) {
             case null -> false;
@@ -42,7 +42,9 @@ final class TemplateValues {
         };
     }
 
-    /** A number, for comparisons; a duration is its nanoseconds. Null for anything else. */
+    /**
+     * Converts a value to a number for comparisons; a duration becomes its nanoseconds. Returns null for other types.
+     */
     static @Nullable BigDecimal number(@Nullable Object value) {
         return switch (value) {
             case BigDecimal number -> number;

@@ -1,4 +1,7 @@
-/** Go's templates, and the trees of values that they are filled in with: `--format` of commands, secrets and configs of tasks. Pure. */
+/**
+ * Go templates and the value trees that they are rendered with. Used for the `--format` flag of commands and for the
+ * secrets and configs of tasks. Pure.
+ */
 @NullMarked
 package dev.mure.node.template;
 

@@ -12,14 +12,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Tells a manager which root is behind the certificate that this node uses. */
+/** Reports to a manager which root issued the certificate that this node uses. */
 public final class ConfirmationCall {
 
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
     private ConfirmationCall() {}
 
-    /** Tells it once. */
+    /** Makes the call once, without retries. */
     public static void on(Channel channel, RootCertificate root) throws IOException {
         try {
             ConfirmCertificateResponse _ = EnrolmentGrpc.newBlockingStub(channel)

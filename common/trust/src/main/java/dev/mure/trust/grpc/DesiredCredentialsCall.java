@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Asks the cluster what it wants of this node. */
+/** Fetches the cluster's desired credentials for this node. */
 public final class DesiredCredentialsCall {
 
     private static final Duration LIMIT = Duration.ofSeconds(3);
@@ -25,10 +25,10 @@ public final class DesiredCredentialsCall {
     private DesiredCredentialsCall() {}
 
     /**
-     * Asks once.
+     * Makes the call once, without retries.
      *
-     * @throws StatusRuntimeException NOT_FOUND if the node is not in the cluster, PERMISSION_DENIED if it was removed; any other if
-     *         nobody knows now
+     * @throws StatusRuntimeException NOT_FOUND if the node is not in the cluster, PERMISSION_DENIED if it was removed;
+     *     any other code if its status cannot be determined now
      */
     public static GetStandingResponse on(Channel channel) {
         return EnrolmentGrpc.newBlockingStub(channel)
@@ -36,7 +36,7 @@ public final class DesiredCredentialsCall {
                 .getStanding(GetStandingRequest.getDefaultInstance());
     }
 
-    /** What is wanted of the node's credentials; empty if nothing is. */
+    /** Returns the desired credentials in a node's status; empty if the status specifies none. */
     public static Optional<DesiredCredentials> parse(NodeStanding standing) {
         Optional<NodeRole> role = switch (standing.getRole()) {
             case CERTIFICATE_ROLE_WORKER -> Optional.of(NodeRole.WORKER);

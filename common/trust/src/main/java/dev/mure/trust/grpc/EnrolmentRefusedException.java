@@ -1,11 +1,14 @@
 package dev.mure.trust.grpc;
 
-/** No manager of the cluster will ever give this node a certificate as it asked. The message is one line for a person. */
+/**
+ * Thrown when no manager of the cluster will ever issue the requested certificate. The message is one human-readable
+ * line.
+ */
 public final class EnrolmentRefusedException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    /** Refused for this reason. */
+    /** Creates the exception with the reason for the rejection. */
     public EnrolmentRefusedException(String message) {
         super(message);
     }

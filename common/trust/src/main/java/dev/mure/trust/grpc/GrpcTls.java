@@ -12,34 +12,39 @@ import io.netty.handler.ssl.SslProvider;
 import java.util.Set;
 import javax.net.ssl.SSLException;
 
-/** TLS 1.3 for gRPC, in native code where there is some for the machine, else the JDK's. */
+/**
+ * Builds TLS 1.3 contexts for gRPC, with the native provider if it is available on this platform, otherwise the JDK's.
+ */
 public final class GrpcTls {
 
-    /** The JDK's needs more of the processor, above all while a fresh process has compiled none of it. */
+    /** The JDK provider uses more CPU, especially in a new process, before the JIT has compiled it. */
     public static final SslProvider PROVIDER = OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;
 
     private GrpcTls() {}
 
-    /** For a manager's port: whoever shows a certificate shows one of this cluster; who shows none is nobody. */
+    /**
+     * Returns the context for a manager's port. A client certificate is optional, but must be of this cluster; a client
+     * without one is anonymous.
+     */
     public static SslContext server(NodeTls node) {
         return build(SslContextBuilder.forServer(node.keyManager())
                 .trustManager(node.acceptingCallers())
                 .clientAuth(ClientAuth.OPTIONAL));
     }
 
-    /** For a node that talks to managers. */
+    /** Returns the context for a node that connects to managers. */
     public static SslContext client(NodeTls node) {
         return build(SslContextBuilder.forClient()
                 .keyManager(node.keyManager())
                 .trustManager(node.accepting(Set.of(NodeRole.MANAGER))));
     }
 
-    /** For a node whose certificate nobody accepts at this time: it shows none. */
+    /** Returns a client context that presents no certificate, for a node whose certificate is not currently valid. */
     public static SslContext unshown(NodeTls node) {
         return build(SslContextBuilder.forClient().trustManager(node.accepting(Set.of(NodeRole.MANAGER))));
     }
 
-    /** For a node that has nothing but a token. */
+    /** Returns the client context for a node that has only a join token. */
     public static SslContext joining(JoinToken token) {
         return build(SslContextBuilder.forClient().trustManager(NodeTls.pinnedBy(token)));
     }

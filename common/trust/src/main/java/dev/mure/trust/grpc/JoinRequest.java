@@ -33,11 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets a node into a cluster: asks one manager after the other until one lets it in, and keeps what it gets in the data directory. If
- * manager and agent of a node ask at the same time, one of them does and the other waits.
+ * Joins a node to a cluster: tries the managers in order until one admits the node, and stores the credentials in the
+ * data directory. If manager and agent of a node join concurrently, one sends the request and the other waits.
  *
- * @param wanted the least that the node is to be; empty: whatever the token is for
- * @param managers HOST:PORT
+ * @param minRole the minimum role required; empty for whichever role the token grants
+ * @param managers HOST:PORT addresses
  */
 public record JoinRequest(DataDirectory directory, String nodeId, String nodeName, Optional<NodeRole> wanted,
         JoinToken token,
@@ -54,10 +54,10 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
     }
 
     /**
-     * Asks until it is let in or refused.
+     * Retries until the node is admitted or rejected.
      *
-     * @param timeout how long it goes on while no manager answers
-     * @throws EnrolmentRefusedException with the reason, also when the patience is over
+     * @param timeout how long to retry while no manager responds
+     * @throws EnrolmentRefusedException with the reason, also after the timeout
      * @throws IOException if the data directory can't be read or written
      */
     public JoinResult join(Duration timeout) throws EnrolmentRefusedException, IOException, InterruptedException {
@@ -101,7 +101,9 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
                         || credentials.identity().role() == NodeRole.MANAGER);
     }
 
-    /** @param worthless what is there if no manager accepts it */
+    /**
+     * @param unusable the stored credentials, if no manager would accept them
+     */
     private JoinResult untilAnswered(Optional<Credentials> present, Optional<Credentials> worthless, CertificateEnroller enrolment,
             Deadline deadline, Duration timeout)
             throws EnrolmentRefusedException, IOException, InterruptedException {
@@ -185,7 +187,7 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
                     throw new EnrolmentRefusedException(manager + " refuses: " + e.getStatus().getDescription());
             case OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, NOT_FOUND, RESOURCE_EXHAUSTED, FAILED_PRECONDITION,
                     ABORTED, OUT_OF_RANGE, INTERNAL, UNAVAILABLE, DATA_LOSS -> {
-                // Another manager, or the same one a little later, may answer.
+                // Retryable: another manager, or the same one a little later, may succeed.
             }
         }
     }

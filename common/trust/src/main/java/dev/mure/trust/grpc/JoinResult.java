@@ -3,8 +3,9 @@ package dev.mure.trust.grpc;
 import dev.mure.trust.Credentials;
 
 /**
- * A node that was let in.
+ * The result of admitting a node.
  *
- * @param clusterEpoch with {@code index}: managers that have applied less don't know the node yet; both 0 if it was let in before
+ * @param clusterEpoch together with {@code index}, the state version that first includes the node, which managers that
+ *     lag behind do not have yet; both are 0 if the node was admitted earlier
  */
 public record JoinResult(Credentials credentials, long clusterEpoch, long index) {}

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Tells a manager that this node leaves. */
+/** Notifies a manager that this node is leaving the cluster. */
 public final class LeaveCall {
 
     private static final Duration LIMIT = Duration.ofSeconds(3);
@@ -19,10 +19,10 @@ public final class LeaveCall {
     private LeaveCall() {}
 
     /**
-     * Tells it once.
+     * Makes the call once, without retries.
      *
      * @param manager HOST:PORT
-     * @param ended the agent serves no longer
+     * @param agentStopped true if the agent has stopped serving
      */
     public static LeaveClusterResponse on(SslContext tls, String manager, boolean ended) throws IOException {
         ManagedChannel channel = ManagerConnection.to(manager, tls).build();

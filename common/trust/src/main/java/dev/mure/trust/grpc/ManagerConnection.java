@@ -15,7 +15,7 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
 
-/** The way to a manager, by whatever name or address this machine finds it. */
+/** Builds gRPC channels to a manager, for any name or address that this host can resolve. */
 public final class ManagerConnection {
 
     private static final String DNS = "dns";
@@ -28,7 +28,7 @@ public final class ManagerConnection {
     private ManagerConnection() {}
 
     /**
-     * A connection that is still to be built.
+     * Returns a channel builder for a manager.
      *
      * @param address HOST:PORT
      */
@@ -40,7 +40,10 @@ public final class ManagerConnection {
         }
     }
 
-    /** gRPC refuses names with underscores, which containers have: those are looked up here. */
+    /**
+     * Resolves names with underscores, which containers have and gRPC's DNS resolver rejects. Delegates all other
+     * names.
+     */
     private static final class AnyName extends NameResolverProvider {
 
         private static final int ABOVE_THE_USUAL = 6;
@@ -88,7 +91,7 @@ public final class ManagerConnection {
             this.address = address;
         }
 
-        /** What managers' certificates have; who it is they say by other means. */
+        /** Returns the name that every manager certificate contains; the manager's identity is verified separately. */
         @Override
         public String getServiceAuthority() {
             return "mure-manager";
@@ -119,7 +122,7 @@ public final class ManagerConnection {
 
         @Override
         public void shutdown() {
-            // Each look-up ends by itself.
+            // Nothing to release: each lookup thread terminates by itself.
         }
     }
 }

@@ -14,19 +14,19 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Has another certificate signed for a node that can't show the one it has, since it is not good at this time. The node is known by the key that
- * its request is for, and has signed with.
+ * Requests a new certificate for a node that cannot present its own because it is not currently valid. The node is
+ * identified by the key that the request is for and is signed with.
  */
 public final class ReissueCall {
 
     private ReissueCall() {}
 
     /**
-     * Asks once.
+     * Makes the call once, without retries.
      *
-     * @param channel on which the node shows nothing
-     * @throws UnknownKeyException if the cluster does not know the node by that key
-     * @throws IOException if there is none for another reason, and may be one later
+     * @param channel a channel without a client certificate
+     * @throws UnknownKeyException if the cluster has not recorded that key for the node
+     * @throws IOException on any other failure, which a retry may resolve
      */
     public static CertificateEnroller.Signed on(Channel channel, String nodeId, byte[] request) throws IOException {
         try {

@@ -21,10 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets a node back into its cluster whose certificate is not good at this time: it was off for too long, or a clock was wrong. Ends as well when
- * the time has become right, or another process of the node has got another certificate.
+ * Rejoins a node whose certificate is not currently valid, because the node was offline for too long or a clock was
+ * wrong. Also completes if the clock is corrected, or if another process of the node obtains a new certificate.
  *
- * @param managers HOST:PORT; at least one
+ * @param managers HOST:PORT addresses; at least one
  */
 public record RejoinRequest(DataDirectory directory, List<String> managers) {
 
@@ -38,10 +38,10 @@ public record RejoinRequest(DataDirectory directory, List<String> managers) {
     }
 
     /**
-     * Asks until it is let in, however long that takes.
+     * Retries without a timeout until the node is admitted.
      *
-     * @param present what is in the directory
-     * @throws UnknownKeyException if the cluster does not know the node by its key
+     * @param stored the credentials in the data directory
+     * @throws UnknownKeyException if the cluster has not recorded the node's key
      */
     public Credentials untilAnswered(Credentials present) throws UnknownKeyException, InterruptedException {
         log.info("The certificate is good from {}, and it is {}: asking for another one for the same key",
@@ -70,7 +70,7 @@ public record RejoinRequest(DataDirectory directory, List<String> managers) {
         }
     }
 
-    /** Empty if another process of the node is asking. */
+    /** Returns valid credentials; empty if another process of the node holds the certificate lock. */
     private Optional<Credentials> ask(String manager, SslContext tls) throws IOException, InterruptedException {
         Optional<FileLock> lock = directory.lock("certificates");
         if (lock.isEmpty()) {

@@ -12,14 +12,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Has a node's next certificate signed, over a connection on which it shows the present one. */
+/** Requests a node's next certificate over a connection that is authenticated with the current one. */
 public final class RenewalCall {
 
     static final Duration LIMIT = Duration.ofSeconds(15);
 
     private RenewalCall() {}
 
-    /** Asks once. */
+    /** Makes the call once, without retries. */
     public static CertificateEnroller.Signed on(Channel channel, byte[] request) throws IOException {
         try {
             RenewCertificateResponse answer = EnrolmentGrpc.newBlockingStub(channel)

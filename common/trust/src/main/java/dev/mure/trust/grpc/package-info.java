@@ -1,4 +1,4 @@
-/** Certificates over gRPC: encrypted channels, and how a node gets its certificate from a manager. */
+/** Certificates over gRPC: TLS channels, and the calls by which a node obtains its certificate from a manager. */
 @NullMarked
 package dev.mure.trust.grpc;
 

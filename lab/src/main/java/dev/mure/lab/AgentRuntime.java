@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What the agents of a cluster run tasks with. */
+/** The runtime with which a cluster's agents run tasks. */
 public sealed interface AgentRuntime {
 
-    /** Plain processes. */
+    /** Runs tasks as plain processes. */
     record Processes() implements AgentRuntime {
         @Override
         public List<String> flags(String agent, Path images) {
@@ -16,7 +16,7 @@ public sealed interface AgentRuntime {
         }
     }
 
-    /** An engine. */
+    /** Runs tasks on one Docker engine that all agents share. */
     record Docker(Path socket) implements AgentRuntime {
         @Override
         public List<String> flags(String agent, Path images) {
@@ -24,7 +24,7 @@ public sealed interface AgentRuntime {
         }
     }
 
-    /** An engine for each agent, by its name. */
+    /** Runs tasks on a separate Docker engine for each agent; the sockets are keyed by agent name. */
     record Engines(Map<String, Path> sockets) implements AgentRuntime {
         @Override
         public List<String> flags(String agent, Path images) {
@@ -33,12 +33,10 @@ public sealed interface AgentRuntime {
     }
 
     /**
-     * Flags of {@code mure agent}.
+     * Returns the flags for {@code mure agent}.
      *
-     * @param agent
-     *            its name
-     * @param images
-     *            directory with the images for processes
+     * @param agent the agent's name
+     * @param images the directory with the images for the process runtime
      */
     List<String> flags(String agent, Path images);
 }

@@ -12,7 +12,10 @@ import java.util.Optional;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/** Managers, agents and the command line as the artifact {@code mure-programs} has them: a resource, so none of their libraries is on a class path. */
+/**
+ * Unpacks the manager, agent and CLI from the {@code mure-programs} artifact. They are packaged as a resource, so that
+ * none of their libraries is on the class path.
+ */
 final class BundledPrograms {
 
     private static final String RESOURCE = "mure-programs.zip";
@@ -20,7 +23,7 @@ final class BundledPrograms {
 
     private BundledPrograms() {}
 
-    /** Into a directory that goes with this JVM; empty without that artifact. */
+    /** Unpacks into a directory that is deleted when this JVM exits; returns empty if the artifact is absent. */
     static Optional<Distribution> unpack() {
         InputStream resource = BundledPrograms.class.getClassLoader().getResourceAsStream(RESOURCE);
         if (resource == null) {
@@ -47,7 +50,10 @@ final class BundledPrograms {
         }
     }
 
-    /** Tests may run on a JDK that only their build tool knows of. If it is too old the launcher looks for another. */
+    /**
+     * Points the launcher to this JVM's JDK, which may be known only to the build tool. If that JDK is too old, the
+     * launcher searches for another.
+     */
     private static Map<String, String> jdk() {
         return Runtime.version().feature() >= OLDEST_JDK
                 ? Map.of("JAVA_HOME", System.getProperty("java.home"))

@@ -3,10 +3,10 @@ package dev.mure.lab;
 import java.time.Duration;
 import java.util.List;
 
-/** How a run of the command line ended. */
+/** The result of one CLI invocation. */
 public record CliResult(List<String> arguments, int exitCode, String out, String err, Duration took) {
 
-    /** Fails unless it ended well; returns what it printed. */
+    /** Returns standard output, or fails if the exit code is not 0. */
     public String succeeded() {
         if (exitCode != 0) {
             throw new LabFailure("failed: " + this);

@@ -12,12 +12,13 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The temporary directory of a cluster. It goes with all processes, tasks and disks that belong to it, when it is closed or when this JVM
- * ends, also by SIGKILL: a shell beside the JVM waits for that. Safe for use by several threads.
+ * The temporary directory of a cluster. The directory and all processes, tasks and disks that belong to it are removed
+ * when it is closed or when this JVM exits, even by SIGKILL: a separate cleanup shell waits for either event.
+ * Thread-safe.
  */
 public final class ClusterFolder implements AutoCloseable {
 
-    /** Not {@code java.io.tmpdir}, which build tools set to paths that are too long for sockets. */
+    /** Not {@code java.io.tmpdir}, because build tools set that to paths that are too long for Unix sockets. */
     public static final Path PARENT = Path.of("/tmp");
 
     private static final long SWEEP_SECONDS = 60;
@@ -29,7 +30,7 @@ public final class ClusterFolder implements AutoCloseable {
     private ClusterFolder(Path path) throws IOException {
         this.path = path.toRealPath();
         try (InputStream script = Objects.requireNonNull(ClusterFolder.class.getResourceAsStream("sweep.sh"))) {
-            // In a session of its own, where what ends a terminal's or a build's processes does not reach it.
+            // Use a new session, so that signals to a terminal's or a build's processes do not reach the shell.
             ProcessBuilder builder =
                     new ProcessBuilder("setsid", "sh", "-c", "eval \"$SWEEP\"", "mure-sweep", this.path.toString());
             builder.environment().put("SWEEP", new String(script.readAllBytes(), UTF_8));
@@ -37,7 +38,7 @@ public final class ClusterFolder implements AutoCloseable {
         }
     }
 
-    /** Makes a new one whose name begins so. */
+    /** Creates a directory whose name starts with the prefix. */
     public static ClusterFolder create(String prefix) {
         if (!Files.exists(Path.of("/proc/self/environ"))) {
             throw new LabFailure("managers and agents need Linux: run this in a virtual machine or a container");
@@ -49,12 +50,12 @@ public final class ClusterFolder implements AutoCloseable {
         }
     }
 
-    /** Removes one whose shell was killed too, or whose machine was started anew. */
+    /** Removes an abandoned directory, whose cleanup shell was also killed or whose host was rebooted. */
     public static void sweep(Path abandoned) throws IOException {
         try {
             new ClusterFolder(abandoned).close();
         } catch (NoSuchFileException e) {
-            // Its shell was at work after all.
+            // Its cleanup shell has removed it after all.
         }
     }
 
@@ -62,13 +63,15 @@ public final class ClusterFolder implements AutoCloseable {
         return path;
     }
 
-    /** A directory in it, made if need be. */
+    /** Returns a subdirectory, creating it if necessary. */
     public synchronized Path folder(String name) {
         requireOpen();
         return new TestFolder(path).folder(name);
     }
 
-    /** Starts a process that ends with the directory, as does all that inherits its variables. */
+    /**
+     * Starts a process that is killed when the directory is closed, as is every process that inherits its environment.
+     */
     synchronized Process start(ProcessBuilder builder) throws IOException {
         requireOpen();
         builder.environment().put("MURE_LAB_FOLDER", path + "/");
@@ -85,7 +88,7 @@ public final class ClusterFolder implements AutoCloseable {
         return closed;
     }
 
-    /** Instead of closing it: all processes end, and the files stay for a reader. */
+    /** An alternative to {@link #close} that kills all processes but keeps the files for inspection. */
     public void leaveFiles() {
         end("directory");
     }
@@ -110,7 +113,7 @@ public final class ClusterFolder implements AutoCloseable {
         } catch (IOException e) {
             throw new LabFailure("cannot remove " + path + ": " + e.getMessage(), e);
         } catch (InterruptedException e) {
-            // The shell goes on without us.
+            // The shell finishes the cleanup on its own.
             Thread.currentThread().interrupt();
         }
     }

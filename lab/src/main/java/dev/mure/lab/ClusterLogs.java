@@ -6,12 +6,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What the processes of a cluster wrote. */
+/** The logs of a cluster's processes. */
 public record ClusterLogs(List<MureProcess> processes) {
 
     private static final int TAIL_LINES = 30;
 
-    /** The last lines of each. */
+    /** Returns the last lines of each log. */
     public String tails() {
         StringBuilder tails = new StringBuilder();
         for (MureProcess process : processes) {
@@ -24,7 +24,7 @@ public record ClusterLogs(List<MureProcess> processes) {
         return tails.toString();
     }
 
-    /** Keeps all of it for a reader after the test. */
+    /** Copies the complete logs to a directory, for inspection after the test. */
     public void copyTo(Path directory) {
         try {
             Files.createDirectories(directory);

@@ -21,8 +21,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The little that it takes to start and watch a cluster, read without gRPC. Asks one manager after the other until one answers. For all else
- * there is {@link LocalCluster#control}.
+ * A minimal read-only client for starting and watching a cluster, without gRPC. Tries the managers in order until one
+ * responds. Use {@link LocalCluster#control} for everything else.
  */
 public final class ClusterReader {
 
@@ -35,28 +35,28 @@ public final class ClusterReader {
         this.doors = List.copyOf(doors);
     }
 
-    /** All tasks. */
+    /** Returns all tasks. */
     public List<TaskView> tasks() {
         return read("ListTasks", ListTasksRequest.getDefaultInstance(), ListTasksResponse.parser()).getTasksList();
     }
 
-    /** All nodes. */
+    /** Returns all nodes. */
     public List<NodeView> nodes() {
         return read("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser()).getNodesList();
     }
 
-    /** The cluster as of now. */
+    /** Returns the current cluster state by a linearizable read. */
     public GetClusterResponse cluster() {
         return read("GetCluster", GetClusterRequest.getDefaultInstance(), GetClusterResponse.parser());
     }
 
-    /** What a machine needs to join in that role. */
+    /** Returns the join token for a role. */
     public String joinToken(CertificateRole role) {
         return read("GetJoinToken", GetJoinTokenRequest.newBuilder().setRole(role).build(),
                 GetJoinTokenResponse.parser()).getToken();
     }
 
-    /** What a manager has applied, without asking a leader. */
+    /** Returns the state that a manager has applied, without contacting the leader. */
     public GetClusterResponse staleCluster() {
         return read("GetCluster",
                 GetClusterRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(),

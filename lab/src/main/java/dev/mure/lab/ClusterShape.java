@@ -7,27 +7,24 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Which processes a cluster has.
+ * The topology of a cluster: its processes and their configuration.
  *
- * @param managers
- *            their names; the first makes the cluster
- * @param agents
- *            their names; one with the name of a manager shares its directory, and both are one node
- * @param managerFlags
- *            what every manager is started with, besides what says who and where it is
- * @param equipment
- *            what every node has
+ * @param managers the managers' names; the first one creates the cluster
+ * @param agents the agents' names; an agent with a manager's name shares that manager's data directory, so both are one
+ *     node
+ * @param managerFlags flags for every manager, in addition to those for its identity and addresses
+ * @param equipment the test facilities that every node gets
  */
 public record ClusterShape(List<String> managers, List<String> agents, List<String> managerFlags,
         Set<Equipment> equipment) {
 
-    /** What nodes may have for a test, each its own. */
+    /** A test facility of which each node gets its own instance. */
     public enum Equipment {
-        /** A small disk, of managers only. */
+        /** A small disk; for managers only. */
         SMALL_DISK,
         /** A clock that can be stepped. */
         CLOCK,
-        /** A session for each process, so that neither Ctrl-C nor the end of a terminal reaches it. */
+        /** A separate session for each process, so that neither Ctrl-C nor a terminal hangup reaches it. */
         SESSION
     }
 
@@ -41,7 +38,10 @@ public record ClusterShape(List<String> managers, List<String> agents, List<Stri
         equipment = Set.copyOf(equipment);
     }
 
-    /** Managers {@code m1}, {@code m2} …, agents {@code a1}, {@code a2} …, and perhaps one more agent on {@code m1}. */
+    /**
+     * Creates a shape with managers {@code m1}, {@code m2} …, agents {@code a1}, {@code a2} …, and optionally another
+     * agent on {@code m1}.
+     */
     public ClusterShape(int managers, int agents, boolean agentBesideFirstManager) {
         this(names("m", managers).toList(),
                 Stream.concat(names("m", agentBesideFirstManager ? 1 : 0), names("a", agents)).toList(), List.of(),
@@ -52,17 +52,17 @@ public record ClusterShape(List<String> managers, List<String> agents, List<Stri
         return IntStream.rangeClosed(1, count).mapToObj(number -> prefix + number);
     }
 
-    /** Managers and agents on machines of their own. */
+    /** Returns a shape in which every manager and agent is a separate node. */
     public static ClusterShape of(int managers, int agents) {
         return new ClusterShape(managers, agents, false);
     }
 
-    /** The same with managers that write a snapshot after so many entries of the log, and keep half as many. */
+    /** Returns a copy whose managers write a snapshot after this many log entries, and retain half as many. */
     public ClusterShape withSnapshotEntries(int entries) {
         return withManagerFlags("--snapshot-entries", Integer.toString(entries));
     }
 
-    /** The same with managers that wait this to twice this time for a sign of life before they stand for election. */
+    /** Returns a copy whose managers start an election after one to two times this timeout without a heartbeat. */
     public ClusterShape withElectionTimeout(Duration timeout) {
         return withManagerFlags("--election-timeout", Long.toString(timeout.toMillis()));
     }
@@ -72,7 +72,7 @@ public record ClusterShape(List<String> managers, List<String> agents, List<Stri
         return new ClusterShape(managers, agents, flags, equipment);
     }
 
-    /** The same with nodes that have something of their own. */
+    /** Returns a copy whose nodes have this equipment. */
     public ClusterShape with(Set<Equipment> more) {
         return new ClusterShape(managers, agents, managerFlags, more);
     }

@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Whether a cluster has just the managers and agents that it should have, and all of them are well. */
+/** Checks that a cluster has exactly the expected managers and agents, and that all of them are healthy. */
 final class Completeness {
 
     private Completeness() {}
 
-    /** The first thing that is still to be waited for. */
+    /** Describes the first condition that is not met yet; empty if the cluster is ready. */
     static Optional<String> missing(ClusterReader reader, List<ManagerNode> managers, Collection<String> agents) {
         try {
             List<NodeView> nodes = reader.nodes();

@@ -1,6 +1,6 @@
 package dev.mure.lab;
 
-/** Threads that keep no JVM alive. */
+/** Starts daemon threads, which do not keep the JVM alive. */
 final class Daemons {
 
     private Daemons() {}

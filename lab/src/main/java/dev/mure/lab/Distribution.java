@@ -11,23 +11,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A build of Mure that can be run.
+ * A runnable installation of Mure.
  *
- * @param launcher
- *            {@code bin/mure}
- * @param environment
- *            that every process of it gets
+ * @param launcher the path of {@code bin/mure}
+ * @param environment environment variables for each of its processes
  */
 public record Distribution(Path launcher, Map<String, String> environment) {
 
     private static final long TRAINING_LIMIT_SECONDS = 600;
 
-    /** Made once per JVM, since it takes seconds. */
+    /** Cached per JVM, because preparing it takes seconds. */
     private static @Nullable Distribution ofThisBuild;
 
     /**
-     * The one in the directory that the system property {@code mure.dist} names, else the one that came with the testkit, else the one that the
-     * module cli has laid out in Mure's source tree.
+     * Returns the distribution in the directory named by the system property {@code mure.dist}, otherwise the one
+     * bundled with the testkit, otherwise the one that the cli module assembled in Mure's source tree.
      */
     public static synchronized Distribution ofThisBuild() {
         if (ofThisBuild == null) {
@@ -37,7 +35,10 @@ public record Distribution(Path launcher, Map<String, String> environment) {
         return ofThisBuild;
     }
 
-    /** That of the command line which this JVM is, with or without caches; empty unless {@code bin/mure} started it. */
+    /**
+     * Returns the distribution of the CLI that this JVM is running, whether or not it has AOT caches; empty unless
+     * {@code bin/mure} started this JVM.
+     */
     public static Optional<Distribution> ofThisProcess() {
         return Optional.ofNullable(System.getProperty("mure.launcher"))
                 .map(launcher -> new Distribution(Path.of(launcher), Map.of()));
@@ -47,7 +48,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
         return in(Path.of(directory).toAbsolutePath().normalize(), Map.of());
     }
 
-    /** The one in a directory, its AOT caches made unless it is somebody else's. */
+    /** Returns the distribution in a directory, after creating its AOT caches if the directory is writable. */
     public static Distribution in(Path directory, Map<String, String> environment) {
         Path launcher = directory.resolve("bin/mure");
         if (!Files.isExecutable(launcher)) {
@@ -61,7 +62,9 @@ public record Distribution(Path launcher, Map<String, String> environment) {
         return distribution;
     }
 
-    /** Without caches the machine would be so busy with starts that other tests fail, and nobody would see why. */
+    /**
+     * Without AOT caches, process startup would load the host so heavily that other tests fail for no visible reason.
+     */
     private void train() {
         Path output = launcher.resolveSibling("aot-cache.log");
         try {
@@ -69,7 +72,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
                     .redirectErrorStream(true)
                     .redirectOutput(output.toFile());
             builder.environment().putAll(environment());
-            // As users make them.
+            // Create the caches with the default options, as users do.
             builder.environment().remove("MURE_JAVA_OPTS");
             Process process = builder.start();
             if (!process.waitFor(TRAINING_LIMIT_SECONDS, TimeUnit.SECONDS)) {

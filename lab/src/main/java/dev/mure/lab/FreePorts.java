@@ -8,8 +8,8 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Hands out ports that nobody listens on. Below the range that the system gives to outgoing connections, so that the port of
- * a killed process is still free when the process is started again.
+ * Allocates unused ports. They are below the ephemeral range, so that the port of a killed process is still free when
+ * the process is restarted.
  */
 public final class FreePorts {
 
@@ -22,7 +22,7 @@ public final class FreePorts {
 
     private FreePorts() {}
 
-    /** Another one each time. */
+    /** Returns a free port that has not been returned before. */
     public static synchronized int next() {
         for (int i = 0; i < TRIES; i++) {
             int port = RANDOM.nextInt(LOWEST, HIGHEST);

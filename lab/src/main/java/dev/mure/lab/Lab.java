@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Starts a cluster with all that this machine and this user allow to break: a network that can be cut, clocks that can be set, and for root
- * disks that can be filled.
+ * Starts a cluster with every kind of fault injection that this host and user permit: a network that can be
+ * partitioned,
+ * clocks that can be stepped and, for root, disks that can be filled.
  *
  * <pre>{@code
  * try (LocalCluster cluster = Lab.start(3, 1)) {
@@ -20,24 +21,30 @@ import java.util.Set;
  */
 public final class Lab {
 
-    /** Each is a JVM, as is each agent. */
+    /** Limited because each manager and each agent is a JVM. */
     public static final int MOST_MANAGERS = 7;
     public static final int MOST_AGENTS = 20;
 
-    /** All share the processors of one machine, where a manager may have to wait longer for its turn than the default. */
+    /** Longer than the default, because all processes share one host's CPUs, so a manager may be scheduled late. */
     public static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
 
-    /** The AOT caches are recorded in a lab, whose processes then have to run as users' do. An installer does that, and mounts nothing. */
+    /**
+     * True while AOT caches are being recorded in a lab. Its processes must then run exactly as in production, and
+     * nothing may be mounted, because an installer does the recording.
+     */
     private static final boolean RECORDS_CACHES = System.getenv("MURE_AOT_RECORD") != null;
 
     private Lab() {}
 
-    /** Returns when all managers and agents are ready. */
+    /** Starts a cluster, and returns when all managers and agents are ready. */
     public static LocalCluster start(int managers, int agents) {
         return start(managers, agents, Distribution.ofThisBuild(), ClusterFolder.create("mure-test-"));
     }
 
-    /** The same of a given build and in a given directory, which is closed if the cluster does not start. */
+    /**
+     * Starts a cluster from the given distribution in the given directory, which is closed if the cluster fails to
+     * start.
+     */
     public static LocalCluster start(int managers, int agents, Distribution distribution, ClusterFolder directory) {
         Network network = new RelayNetwork(directory.folder("hosts"));
         try {
@@ -65,7 +72,10 @@ public final class Lab {
         return ClusterShape.of(managers, agents).withElectionTimeout(ELECTION_TIMEOUT).with(equipment);
     }
 
-    /** None of them works hard enough for it to pay off that the JVM compiles twice, or ahead of need. */
+    /**
+     * Tunes the JVMs for fast startup. No lab process is busy enough to benefit from the second JIT tier or from
+     * compiling ahead of use.
+     */
     private static Distribution quickToStart(Distribution distribution) {
         Map<String, String> environment = new HashMap<>(distribution.environment());
         environment.putIfAbsent("MURE_JAVA_OPTS",

@@ -1,9 +1,11 @@
 package dev.mure.lab;
 
-/** The cluster or the machine did not do what was expected. In a test it counts as a failed assertion. */
+/** Thrown when the cluster or the host did not behave as expected. Counts as a failed assertion in a test. */
 public final class LabFailure extends AssertionError {
 
-    /** @param message whose first line stands for itself */
+    /**
+     * @param message the description; its first line must make sense on its own
+     */
     public LabFailure(String message) {
         super(message);
     }
@@ -12,7 +14,7 @@ public final class LabFailure extends AssertionError {
         super(message, cause);
     }
 
-    /** What happened, without the logs that may follow. */
+    /** Returns the first line of the message, without the logs that may follow. */
     public static String line(Throwable failure) {
         return String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
     }

@@ -18,16 +18,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Managers {@code m1}, {@code m2} … and agents {@code a1}, {@code a2} … as processes of this machine, in one temporary
- * directory. All of them and their tasks end when it is closed, or with this JVM. One thread at a time may change it.
+ * A cluster of managers {@code m1}, {@code m2} … and agents {@code a1}, {@code a2} …, run as local processes in one
+ * temporary directory. All of them and their tasks are killed when the cluster is closed or this JVM exits. Only one
+ * thread at a time may modify the cluster.
  */
 public final class LocalCluster implements AutoCloseable {
 
-    /** In which everything of a cluster has to have settled after a fault; far above what it takes. */
+    /** Maximum time for a cluster to converge after a fault; far above the usual time. */
     public static final Duration SETTLE_LIMIT = Duration.ofSeconds(45);
 
     private static final Duration START_LIMIT = Duration.ofMinutes(3);
-    /** A JVM that makes an AOT cache puts it together when it ends. */
+    /** Long, because a JVM that records an AOT cache assembles it at exit. */
     private static final Duration SHUTDOWN_LIMIT = Duration.ofMinutes(6);
 
     private final ClusterShape shape;
@@ -53,26 +54,24 @@ public final class LocalCluster implements AutoCloseable {
         this.lastManager = shape.managers().size();
     }
 
-    /** Starts a cluster and waits until all of it is ready. */
+    /** Starts a cluster and waits until all nodes are ready. */
     public static LocalCluster start(ClusterShape shape, AgentRuntime runtime) {
         return start(shape, runtime, new Network.Loopback());
     }
 
     /**
-     * The same over a network of its own.
+     * Starts a cluster on the given network.
      *
-     * @param network
-     *            closed with the cluster
+     * @param network closed together with the cluster
      */
     public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network) {
         return start(shape, runtime, network, Distribution.ofThisBuild());
     }
 
     /**
-     * The same of another build.
+     * Starts a cluster from the given distribution.
      *
-     * @param distribution
-     *            of all nodes, and of the command line for good
+     * @param distribution the initial version of all nodes, and the permanent version of the CLI
      */
     public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
             Distribution distribution) {
@@ -86,7 +85,10 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** The same in a given directory. If the cluster does not start, directory and network are the caller's to close. */
+    /**
+     * Starts a cluster in the given directory. If the cluster fails to start, the caller must close the directory and
+     * the network.
+     */
     public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
             Distribution distribution, ClusterFolder directory) {
         LocalCluster cluster = new LocalCluster(shape, runtime, network, distribution, directory);
@@ -115,7 +117,7 @@ public final class LocalCluster implements AutoCloseable {
         });
     }
 
-    /** Makes the next manager without starting it. */
+    /** Adds another manager without starting it. */
     public ManagerNode addManager(String... flags) {
         return enlist(newManager("m" + ++lastManager, flags));
     }
@@ -125,29 +127,29 @@ public final class LocalCluster implements AutoCloseable {
         return manager;
     }
 
-    /** A manager that is gone for good; it must be dead. */
+    /** Drops a manager that is permanently gone. Its process must not be running. */
     public void forget(ManagerNode manager) {
         manager.process().requireDead();
         managers.remove(manager.name());
     }
 
-    /** An agent that is gone for good; it must be dead. */
+    /** Drops an agent that is permanently gone. Its process must not be running. */
     public void forget(MureProcess agent) {
         agent.requireDead();
         agents.remove(agent.name());
     }
 
-    /** The same manager as it is when a user starts it with other flags. */
+    /** Replaces a manager with one that has the same data directory and ports but other flags; does not start it. */
     public ManagerNode withFlags(ManagerNode manager, String... flags) {
         return enlist(manager(manager.name(), manager.grpcPort(), manager.raftPort(), flags));
     }
 
-    /** The same manager as it is when a user starts it with another port for gRPC. */
+    /** Replaces a manager with one that has the same data directory but another gRPC port; does not start it. */
     public ManagerNode withGrpcPort(ManagerNode manager, int port) {
         return enlist(manager(manager.name(), port, manager.raftPort()));
     }
 
-    /** Ends a node's manager as for an upgrade, and starts the same one of another build. */
+    /** Stops a manager gracefully, as for an upgrade, and restarts it from another distribution. */
     public ManagerNode replaceBuild(ManagerNode manager, Distribution build) {
         manager.process().terminate();
         machines.install(manager.name(), build);
@@ -156,7 +158,10 @@ public final class LocalCluster implements AutoCloseable {
         return other;
     }
 
-    /** Ends an agent, and starts the same one of another build. Its tasks run on. Waits until it is back. */
+    /**
+     * Stops an agent, restarts it from another distribution, and waits until it has a new session. Its tasks keep
+     * running.
+     */
     public void replaceBuild(MureProcess agent, Distribution build) {
         String before = session(agent.name());
         machines.install(agent.name(), build);
@@ -171,26 +176,32 @@ public final class LocalCluster implements AutoCloseable {
                 .map(node -> node.getSession().getId()).findFirst().orElseThrow();
     }
 
-    /** A manager or an agent with a directory of its own that is no part of the cluster, whatever becomes of it; not started. */
+    /**
+     * Creates a manager or agent with its own data directory, without starting it. This object never tracks it as a
+     * member, even if it joins.
+     */
     public MureProcess stranger(String program, String name, List<String> flags) {
         return program.equals("manager")
                 ? machines.manager(name, FreePorts.next(), FreePorts.next(), flags, Map.of(), name).process()
                 : machines.agent(name, flags, Map.of());
     }
 
-    /** A manager on the directory of an agent that waits until their node is made a manager; started, and no part of the cluster yet. */
+    /**
+     * Starts a standby manager on an agent's data directory. It waits until the node is promoted, and is not tracked as
+     * a member yet.
+     */
     public ManagerNode standBy(String agent) {
         ManagerNode standby = newManager(agent, "--standby", "--join", awaitLeader().address());
         standby.process().start();
         return standby;
     }
 
-    /** One of the managers from now on. */
+    /** Tracks the manager as a member from now on. */
     public void promoted(ManagerNode manager) {
         managers.put(manager.name(), manager);
     }
 
-    /** No manager any more; its process lives on. */
+    /** Stops tracking the manager as a member; its process keeps running. */
     public void demoted(ManagerNode manager) {
         managers.remove(manager.name());
     }
@@ -206,33 +217,36 @@ public final class LocalCluster implements AutoCloseable {
                 agents.containsKey(name) ? name + "-manager" : name);
     }
 
-    /** As a variable, since other users of the machine see a command line. */
+    /** Passes the token in the environment, because other users of the host can see a command line. */
     private Map<String, String> token(CertificateRole role) {
         return Map.of("MURE_JOIN_TOKEN", reader().joinToken(role));
     }
 
-    /** Sets the clocks of all nodes, also of those that come later, where they have their own, as {@link SteppedClock#step}. */
+    /**
+     * Steps the clocks of all nodes, including nodes added later, like {@link SteppedClock#step}. Requires nodes with
+     * their own clocks.
+     */
     public void stepClocks(Duration offset) {
         machines.stepClocks(offset);
     }
 
-    /** The disk of a manager, where the managers have small ones. */
+    /** Returns a manager's disk. Requires managers with small disks. */
     public SmallDisk disk(ManagerNode manager) {
         return machines.disk(manager.name());
     }
 
-    /** The clock of a manager, where the managers have their own. */
+    /** Returns a manager's clock. Requires nodes with their own clocks. */
     public SteppedClock clock(ManagerNode manager) {
         return clock(manager.name());
     }
 
-    /** The clock of any node, where nodes have their own. */
+    /** Returns any node's clock. Requires nodes with their own clocks. */
     public SteppedClock clock(String node) {
         requireNode(node);
         return machines.clock(node);
     }
 
-    /** From now on nothing passes between these nodes and those, by their names. */
+    /** Partitions the network between two groups of nodes, given by name. */
     public void cut(Collection<String> these, Collection<String> those) {
         Stream.concat(these.stream(), those.stream()).forEach(this::requireNode);
         if (!Collections.disjoint(these, those)) {
@@ -241,12 +255,12 @@ public final class LocalCluster implements AutoCloseable {
         these.forEach(one -> those.forEach(other -> network.separate(one, other)));
     }
 
-    /** From now on nothing passes between a manager's node and any other. */
+    /** Partitions a manager's node from all other nodes. */
     public void cut(ManagerNode manager) {
         cut(List.of(manager.name()), names().stream().filter(name -> !name.equals(manager.name())).toList());
     }
 
-    /** Everybody reaches everybody, disks have room and clocks are right. For processes there is {@link #restore}. */
+    /** Heals all partitions, frees the disks and resets the clocks. For processes, use {@link #restore}. */
     public void heal() {
         network.heal();
         machines.mend();
@@ -266,7 +280,7 @@ public final class LocalCluster implements AutoCloseable {
         return new NoSuchElementException("no " + kind + " " + name + " among " + known);
     }
 
-    /** One more agent; waits until it is ready. */
+    /** Adds and starts an agent, and waits until it is ready. */
     public void join(String agent) {
         addAgent(agent).start();
         awaitComplete();
@@ -283,77 +297,85 @@ public final class LocalCluster implements AutoCloseable {
         return agent;
     }
 
-    /** The same agent as it is when a user starts it with the join token of today. It must be dead. */
+    /** Replaces an agent with one that has the current join token; does not start it. The agent must not be running. */
     public MureProcess withFreshToken(MureProcess agent) {
         agent.requireDead();
         return addAgent(agent.name());
     }
 
-    /** A machine lost its system disk with the agent's directory; its engine still has all. It joins anew. */
+    /**
+     * Simulates the loss of a host's system disk: wipes the agent's data directory, leaves its engine untouched, and
+     * joins the agent again.
+     */
     public void installAnew(MureProcess agent) {
         agent.kill();
         TestFolder.empty(directory.folder(agent.name()));
         withFreshToken(agent).start();
     }
 
-    /** The same agent as it is when a user starts it with the address of another manager. It must be dead. */
+    /** Replaces an agent with one that joins the given manager; does not start it. The agent must not be running. */
     public MureProcess sentTo(MureProcess agent, ManagerNode manager) {
         agent.requireDead();
         return addAgent(agent.name(), List.of("--join", manager.address()), Map.of());
     }
 
-    /** The same agent as the unit of the packages starts it. It must be dead. */
+    /**
+     * Replaces an agent with one configured like the packaged systemd unit; does not start it. The agent must not be
+     * running.
+     */
     public MureProcess asService(MureProcess agent) {
         agent.requireDead();
         return addAgent(agent.name(), List.of(), Map.of("MURE_STAY_PARENT", "yes", "MURE_KEEP_CONNECTIONS", "1h"));
     }
 
-    /** A manager by its name. */
+    /** Returns the manager with this name. */
     public ManagerNode manager(String name) {
         return Optional.ofNullable(managers.get(name)).orElseThrow(() -> unknown("manager", name, managers.keySet()));
     }
 
-    /** All managers, dead ones too. */
+    /** Returns all managers, including stopped ones. */
     public List<ManagerNode> managers() {
         return List.copyOf(managers.values());
     }
 
-    /** What the command line takes as {@code --host} to reach the agent with that data directory. */
+    /** Returns the CLI's {@code --host} value for the agent with this data directory. */
     public String agentHost(String name) {
         return "unix://" + directory.folder(name).resolve("agent.sock");
     }
 
-    /** An agent by its name. */
+    /** Returns the agent with this name. */
     public MureProcess agent(String name) {
         return Optional.ofNullable(agents.get(name)).orElseThrow(() -> unknown("agent", name, agents.keySet()));
     }
 
-    /** All agents, dead ones too. */
+    /** Returns all agents, including stopped ones. */
     public List<MureProcess> agents() {
         return List.copyOf(agents.values());
     }
 
-    /** The Control API at the socket of whichever manager answers. It need not be closed. */
+    /**
+     * Returns a Control API client that uses the socket of whichever manager responds. It does not have to be closed.
+     */
     public MureClient control() {
         return MureClient.local(managers.values().stream().map(ManagerNode::socket).toList());
     }
 
-    /** Reads from whichever manager answers. */
+    /** Returns a reader that uses whichever manager responds. */
     public ClusterReader reader() {
         return new ClusterReader(managers.values().stream().map(ManagerNode::door).toList());
     }
 
-    /** The value of {@code MURE_HOST} that names all managers. */
+    /** Returns the value of {@code MURE_HOST} that lists all managers. */
     public String hosts() {
         return managers.values().stream().map(ManagerNode::host).collect(Collectors.joining(","));
     }
 
-    /** The {@link ManagerNode#endpoint} of each manager. */
+    /** Returns the {@link ManagerNode#endpoint} of each manager. */
     public List<String> endpoints() {
         return managers.values().stream().map(ManagerNode::endpoint).toList();
     }
 
-    /** A file with a client certificate that may do everything. To make it, at the first call, takes a leader. */
+    /** Returns a file with an admin client certificate. The first call creates the file, which requires a leader. */
     public Path certificate() {
         Path file = directory.path().resolve("admin.pem");
         if (!Files.exists(file)) {
@@ -362,58 +384,58 @@ public final class LocalCluster implements AutoCloseable {
         return file;
     }
 
-    /** The command line, told of all managers. */
+    /** Returns a CLI configured with all managers. */
     public MureCli cli() {
         return cli(hosts());
     }
 
-    /** The command line with an own {@code MURE_HOST}. */
+    /** Returns a CLI with the given {@code MURE_HOST}. */
     public MureCli cli(String hosts) {
         return MureCli.of(distribution, directory.folder("home"), hosts);
     }
 
-    /** The command line of another build, told of all managers. */
+    /** Returns the CLI of another distribution, configured with all managers. */
     public MureCli cli(Distribution build) {
         return MureCli.of(build, directory.folder("home"), hosts());
     }
 
-    /** Has a data directory for each node, by its name, and {@code logs}. */
+    /** Returns the cluster's directory, which contains {@code logs} and a data directory named after each node. */
     public Path folder() {
         return directory.path();
     }
 
-    /** What agents can run as plain processes. */
+    /** Returns the images that agents can run as plain processes. */
     public ProcessImages images() {
         return images;
     }
 
-    /** Steers the tasks of the steered images. */
+    /** Returns the control for tasks of the controllable images. */
     public Steering steering() {
         return steering;
     }
 
-    /** What runs of the process runtime's tasks: by task id the processes that lead a group. */
+    /** Returns the process group leaders of the process runtime's running tasks, by task id. */
     public Map<String, SortedSet<Long>> taskProcesses() {
         return TaskProcesses.under(directory.path());
     }
 
-    /** The logs of all processes, for the report about a failure. */
+    /** Returns the logs of all processes, for a failure report. */
     public ClusterLogs logs() {
         return new ClusterLogs(processes());
     }
 
-    /** The manager that leads, once one of the living does. */
+    /** Waits until a running manager is the leader, and returns it. */
     public ManagerNode awaitLeader() {
         return Polling.untilPresent("a leader", START_LIMIT, this::livingLeader);
     }
 
-    /** As {@link #awaitLeader}, for where nothing has happened that there is to wait for. */
+    /** Same as {@link #awaitLeader}; reads better where no election is expected. */
     public ManagerNode leader() {
         return awaitLeader();
     }
 
     private Optional<ManagerNode> livingLeader() {
-        // Else the end of the only manager would be told as a timeout.
+        // Otherwise the exit of the only manager would be reported as a timeout.
         if (managers.values().stream().noneMatch(manager -> manager.process().isAlive())) {
             throw new LabFailure("no manager runs");
         }
@@ -423,7 +445,7 @@ public final class LocalCluster implements AutoCloseable {
                 .findFirst();
     }
 
-    /** A manager that runs and does not lead. */
+    /** Returns a running manager that is not the leader. */
     public ManagerNode follower() {
         ManagerNode leader = awaitLeader();
         return managers.values().stream().filter(manager -> !manager.equals(leader) && manager.process().isAlive())
@@ -439,7 +461,10 @@ public final class LocalCluster implements AutoCloseable {
         return Completeness.missing(reader(), managers(), agents.keySet());
     }
 
-    /** Makes it whole again after a test that left it hurt. */
+    /**
+     * Recovers the cluster after a test: releases held tasks, resumes or restarts all processes, and waits until they
+     * are ready.
+     */
     public void restore() {
         steering.release();
         for (MureProcess process : processes()) {
@@ -452,7 +477,10 @@ public final class LocalCluster implements AutoCloseable {
         awaitComplete();
     }
 
-    /** Makes it as it was at first for whoever did no more than use services and hurt processes. */
+    /**
+     * Resets the cluster to its initial state, provided that the test only used services and killed or paused
+     * processes.
+     */
     public void clear() {
         restore();
         control().services().forEach(service -> control().remove(service.getId()));
@@ -460,12 +488,12 @@ public final class LocalCluster implements AutoCloseable {
         steering.reset();
     }
 
-    /** All managers and then all agents, dead ones too. */
+    /** Returns all managers and then all agents, including stopped ones. */
     public List<MureProcess> processes() {
         return Stream.concat(managers.values().stream().map(ManagerNode::process), agents.values().stream()).toList();
     }
 
-    /** Asks all managers and agents at once to end, and waits for that. */
+    /** Sends SIGTERM to all managers and agents, and then waits until all have exited. */
     public void terminate() {
         processes().stream().filter(MureProcess::isAlive)
                 .forEach(process -> ProcessSignals.send("TERM", process.pid()));
@@ -476,7 +504,7 @@ public final class LocalCluster implements AutoCloseable {
     @Override
     public void close() {
         try (network; directory) {
-            // The directory would kill them too, but not wait until their ports are free.
+            // Closing the directory would also kill them, but would not wait until their ports are free.
             agents.values().forEach(MureProcess::kill);
             managers.values().forEach(ManagerNode::kill);
         }

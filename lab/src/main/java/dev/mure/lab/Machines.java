@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What each node of a cluster has of its own (directory, host, build, disk, clock), and the command lines that follow from it. */
+/**
+ * Creates the processes of a cluster's nodes. Holds the resources of each node (directory, host, distribution, disk,
+ * clock) and derives the command lines from them.
+ */
 final class Machines {
 
     private final ClusterShape shape;
@@ -19,7 +22,7 @@ final class Machines {
     private final ClusterFolder directory;
     private final Map<String, SmallDisk> disks = new HashMap<>();
     private final Map<String, SteppedClock> clocks = new HashMap<>();
-    /** Of the nodes that run another one than at first. */
+    /** The distributions of nodes that no longer run the initial one. */
     private final Map<String, Distribution> builds = new HashMap<>();
     private Duration clockOffset = Duration.ZERO;
 
@@ -32,7 +35,7 @@ final class Machines {
         this.directory = directory;
     }
 
-    /** A manager that is not started. */
+    /** Creates a manager without starting it. */
     ManagerNode manager(String node, int grpcPort, int raftPort, List<String> flags, Map<String, String> variables,
             String log) {
         Path dataDir = directory.folder(node);
@@ -49,7 +52,7 @@ final class Machines {
         return new ManagerNode(process("manager", node, all, variables, log), dataDir, address, grpcPort, raftPort);
     }
 
-    /** An agent that is not started. */
+    /** Creates an agent without starting it. */
     MureProcess agent(String node, List<String> flags, Map<String, String> variables) {
         List<String> all = new ArrayList<>(runtime.flags(node, directory.folder("images")));
         all.addAll(flags);
@@ -74,7 +77,7 @@ final class Machines {
         return new MureProcess(node, command, environment, directory.folder("logs").resolve(log + ".log"), directory::start);
     }
 
-    /** For the processes of that node that are made from now on. */
+    /** Sets the distribution for the node's processes that are created from now on. */
     void install(String node, Distribution build) {
         builds.put(node, build);
     }
@@ -103,7 +106,7 @@ final class Machines {
         }
     }
 
-    /** All disks have room, and all clocks are right. */
+    /** Frees all disks and resets all clocks. */
     void mend() {
         disks.values().forEach(SmallDisk::free);
         if (!clocks.isEmpty()) {

@@ -9,52 +9,52 @@ import java.util.List;
 /** One manager of a cluster. */
 public record ManagerNode(MureProcess process, Path dataDir, String hostAddress, int grpcPort, int raftPort) {
 
-    /** Its name, as the cluster shows it. */
+    /** Returns the node name, as the cluster shows it. */
     public String name() {
         return process.name();
     }
 
-    /** SIGKILL; returns when it is dead. */
+    /** Sends SIGKILL and waits until the process has exited. */
     public void kill() {
         process.kill();
     }
 
-    /** What others join. */
+    /** Returns the HOST:PORT that other nodes join. */
     public String address() {
         return hostAddress + ":" + grpcPort;
     }
 
-    /** Its gRPC port for programs of this machine, unless it has a network namespace of its own. */
+    /** Returns the gRPC endpoint for local clients. Not reachable if the manager has its own network namespace. */
     public String endpoint() {
         return "127.0.0.1:" + grpcPort;
     }
 
-    /** Its HTTP door. */
+    /** Returns a client for the manager's HTTP socket. */
     public ManagerDoor door() {
         return new ManagerDoor(socket());
     }
 
-    /** Asks this manager only. */
+    /** Returns a Control API client for this manager only. */
     public MureClient control() {
         return MureClient.local(List.of(socket()));
     }
 
-    /** Reads from this manager only. */
+    /** Returns a reader for this manager only. */
     public ClusterReader reader() {
         return new ClusterReader(List.of(door()));
     }
 
-    /** What the command line takes as {@code --host}. */
+    /** Returns the CLI's {@code --host} value for this manager. */
     public String host() {
         return "unix://" + socket();
     }
 
-    /** Whether it has come as far in its first start. */
+    /** True once the manager has created its socket. Only meaningful during the first start. */
     boolean listens() {
         return Files.exists(socket());
     }
 
-    /** Its {@code mure.sock}. */
+    /** Returns the path of {@code mure.sock}. */
     public Path socket() {
         return dataDir.resolve("mure.sock");
     }

@@ -29,16 +29,15 @@ public final class MureCli {
         this.wrapper = List.copyOf(wrapper);
     }
 
-    /** A user who knows of no cluster. */
+    /** Returns a CLI with no cluster configured. */
     public static MureCli withoutCluster(TestFolder home) {
         return of(Distribution.ofThisBuild(), home.path(), "");
     }
 
     /**
-     * A user with an own home.
+     * Returns a CLI with its own home directory.
      *
-     * @param hosts
-     *            value of {@code MURE_HOST}; empty for none
+     * @param hosts the value of {@code MURE_HOST}; empty for none
      */
     static MureCli of(Distribution distribution, Path home, String hosts) {
         Map<String, String> environment = new HashMap<>(distribution.environment());
@@ -48,29 +47,32 @@ public final class MureCli {
         return new MureCli(distribution, environment, "", List.of());
     }
 
-    /** The same user with one more environment variable. */
+    /** Returns a copy with one more environment variable. */
     public MureCli with(String variable, String value) {
         Map<String, String> more = new HashMap<>(environment);
         more.put(variable, value);
         return new MureCli(distribution, more, input, wrapper);
     }
 
-    /** The same user, who pipes that text into the command. */
+    /** Returns a copy that pipes the string to the command's standard input. */
     public MureCli piping(String text) {
         return new MureCli(distribution, environment, text, wrapper);
     }
 
-    /** The same with words before each command line, such as those that make it another user's. */
+    /** Returns a copy that prefixes each command line with a wrapper command, for example to run it as another user. */
     public MureCli behind(List<String> words) {
         return new MureCli(distribution, environment, input, words);
     }
 
-    /** Runs a command to its end. */
+    /** Runs a command and waits until it exits. */
     public CliResult run(String... arguments) {
         return start(arguments).await(LIMIT);
     }
 
-    /** Runs a command whose first line alone is read. Where standard error stops it says how the command ended. */
+    /**
+     * Runs a command and reads only the first line of its output. The last line of standard error reports the command's
+     * exit code.
+     */
     public CliResult runForFirstLine(String... arguments) {
         List<String> command = new ArrayList<>(List.of("sh", "-c",
                 "{ \"$@\"; echo \"exit code $?\" >&2; } | head -n 1", "sh", distribution.launcher().toString()));
@@ -78,12 +80,12 @@ public final class MureCli {
         return start(command, List.of(arguments)).await(LIMIT);
     }
 
-    /** Types a line into a shell that finds {@code mure}, as somebody does who copies it from a message. */
+    /** Runs a line in a shell that has {@code mure} on its path, like a user who copies the line from a message. */
     public CliResult type(String line) {
         return startTyping(line).await(LIMIT);
     }
 
-    /** The same for a line that may take long. */
+    /** Like {@link #type}, but does not wait for the command to exit. */
     public RunningCli startTyping(String line) {
         String path = distribution.launcher().getParent() + ":" + System.getenv("PATH");
         return start(List.of("env", "PATH=" + path, "sh", "-c", line), List.of(line));
@@ -91,8 +93,8 @@ public final class MureCli {
 
     /** Starts a command. */
     public RunningCli start(String... arguments) {
-        // As an interactive shell starts it: in a process group of its own, and with Ctrl-C in force even if we are run in
-        // the background.
+        // Like an interactive shell: use a new process group, and enable SIGINT even if this JVM runs in the
+        // background.
         List<String> command = new ArrayList<>(
                 List.of("setsid", "env", "--default-signal=INT", distribution.launcher().toString()));
         command.addAll(List.of(arguments));

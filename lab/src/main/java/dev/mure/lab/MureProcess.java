@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager or an agent that can be started, hurt and started again. Its output is appended to one file over all of its
- * lives. One thread at a time may start and hurt it.
+ * A manager or agent process that can be started, killed, paused and restarted. The output of all its runs is appended
+ * to one file. Only one thread at a time may start or signal it.
  */
 public final class MureProcess {
 
@@ -27,7 +27,7 @@ public final class MureProcess {
     private final Starter starter;
     private volatile @Nullable Process process;
 
-    /** Makes the process of the system. */
+    /** Starts the operating system process. */
     interface Starter {
         Process start(ProcessBuilder builder) throws IOException;
     }
@@ -41,10 +41,10 @@ public final class MureProcess {
     }
 
     /**
-     * A process on a host, of no cluster that this package looks after.
+     * Creates a process on a host, outside any cluster that this package manages.
      *
-     * @param arguments of {@code mure}
-     * @param hosts names that it knows, as in {@code /etc/hosts}
+     * @param arguments the arguments of {@code mure}
+     * @param hosts a file in the format of {@code /etc/hosts} with the names that the process can resolve
      */
     public static MureProcess on(Network.Host host, String name, List<String> arguments, Path hosts,
             TestFolder directory) {
@@ -58,7 +58,7 @@ public final class MureProcess {
         return new MureProcess(name, command, environment, directory.path().resolve(name + ".log"), ProcessBuilder::start);
     }
 
-    /** Starts it; it must not run. */
+    /** Starts the process, which must not be running. */
     public void start() {
         requireDead();
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true)
@@ -77,14 +77,14 @@ public final class MureProcess {
         }
     }
 
-    /** Fails with its last words unless it runs. */
+    /** Fails with the last log line if the process is not running. */
     void requireAlive() {
         if (!isAlive()) {
             throw new LabFailure(name + " ended by itself: " + log().lines().reduce("", (before, last) -> last));
         }
     }
 
-    /** SIGKILL; returns when it is dead. */
+    /** Sends SIGKILL and waits until the process has exited. */
     public void kill() {
         if (process != null) {
             process.destroyForcibly();
@@ -92,7 +92,7 @@ public final class MureProcess {
         }
     }
 
-    /** SIGTERM; returns when it has ended. */
+    /** Sends SIGTERM and waits until the process has exited. */
     public void terminate() {
         if (process != null) {
             process.destroy();
@@ -100,7 +100,7 @@ public final class MureProcess {
         }
     }
 
-    /** Waits until it ends by itself; returns its exit code. */
+    /** Waits until the process exits by itself, and returns its exit code. */
     public int awaitExit() {
         if (process == null) {
             throw new IllegalStateException(name + " was never started");
@@ -109,22 +109,22 @@ public final class MureProcess {
         return process.exitValue();
     }
 
-    /** SIGSTOP: it stands still as if cut off. */
+    /** Sends SIGSTOP. To its peers, the frozen process looks partitioned. */
     public void pause() {
         ProcessSignals.send("STOP", pid());
     }
 
-    /** SIGCONT. */
+    /** Sends SIGCONT. */
     public void resume() {
         ProcessSignals.send("CONT", pid());
     }
 
-    /** Its name, as the cluster shows it. */
+    /** Returns the node name, as the cluster shows it. */
     public String name() {
         return name;
     }
 
-    /** Process id of its present life. */
+    /** Returns the process id of the latest run. */
     public long pid() {
         if (process == null) {
             throw new IllegalStateException(name + " was never started");
@@ -132,12 +132,12 @@ public final class MureProcess {
         return process.pid();
     }
 
-    /** Whether it runs. */
+    /** True if the process is running. */
     public boolean isAlive() {
         return process != null && process.isAlive();
     }
 
-    /** All that it wrote to its standard output and standard error, over all of its lives. */
+    /** Returns the standard output and standard error of all runs. */
     public String log() {
         try {
             return Files.exists(log) ? Files.readString(log) : "";
@@ -146,7 +146,7 @@ public final class MureProcess {
         }
     }
 
-    /** Name of the file that it writes to; a manager and an agent of one node have two. */
+    /** Returns the name of the log file. The manager and the agent of one node have separate files. */
     String logName() {
         return log.getFileName().toString();
     }

@@ -3,56 +3,54 @@ package dev.mure.lab;
 import java.time.Duration;
 import java.util.List;
 
-/** What the processes of a cluster reach each other over. */
+/** The network that connects the processes of a cluster. */
 public interface Network extends AutoCloseable {
 
     /**
-     * Where a process runs.
+     * The place where a process runs.
      *
-     * @param address
-     *            at which the others reach it
-     * @param launcher
-     *            what a command line has to begin with to run there
+     * @param address the address at which other nodes reach the host
+     * @param launcher the command line prefix that runs a command on the host
      */
     record Host(String address, List<String> launcher) {}
 
-    /** The host of a node; made if need be. */
+    /** Returns the host of a node, creating it if necessary. */
     Host host(String node);
 
-    /** A node is going to listen on a port. */
+    /** Registers a port on which a node is going to listen. */
     default void serve(String node, int port) {}
 
-    /** From now on nothing that one sends gets to the other; the way back stays open. */
+    /** Blocks all traffic from one node to another; the opposite direction stays open. */
     void cut(String from, String to);
 
-    /** From now on nothing passes between two hosts. */
+    /** Blocks all traffic between two nodes. */
     default void separate(String one, String other) {
         cut(one, other);
         cut(other, one);
     }
 
-    /** From now on a part of what reaches a host gets lost. */
+    /** Drops a percentage of the packets sent to a host. */
     default void lose(String to, int percent) {
         throw new UnsupportedOperationException("this network loses no packets");
     }
 
-    /** From now on a host sends only so much, and what has to wait for more than half a second gets lost. */
+    /** Limits a host's outgoing bandwidth, and drops packets that would be queued for more than half a second. */
     default void throttle(String from, int kilobitsPerSecond) {
         throw new UnsupportedOperationException("this network has no slow links");
     }
 
-    /** From now on what is sent to a host arrives later. */
+    /** Delays the packets sent to a host. */
     default void delay(String to, Duration time) {
         throw new UnsupportedOperationException("this network delays no packets");
     }
 
-    /** Everybody reaches everybody, at once. */
+    /** Removes all partitions, loss, throttling and delays. */
     void heal();
 
     @Override
     void close();
 
-    /** All on the loopback of this machine. */
+    /** Puts all nodes on this host's loopback interface. */
     record Loopback() implements Network {
 
         private static final Host HERE = new Host("127.0.0.1", List.of());

@@ -5,19 +5,19 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits for what can only be found out by looking. */
+/** Waits for conditions that can only be observed by polling. */
 public final class Polling {
 
     private static final long PAUSE_MILLIS = 50;
 
     private Polling() {}
 
-    /** Until a condition holds. */
+    /** Waits until the condition is true. */
     public static void until(String what, Duration limit, BooleanSupplier condition) {
         untilNone(limit, () -> condition.getAsBoolean() ? Optional.empty() : Optional.of(what));
     }
 
-    /** Until a look finds something, which is returned. */
+    /** Waits until the probe returns a value, and returns that value. */
     public static <T> T untilPresent(String what, Duration limit, Supplier<Optional<T>> look) {
         long begun = System.nanoTime();
         Optional<T> found = look.get();
@@ -27,7 +27,7 @@ public final class Polling {
         return found.get();
     }
 
-    /** Until a look names nothing that is still to be waited for. */
+    /** Waits until the probe no longer reports an unmet condition. */
     static void untilNone(Duration limit, Supplier<Optional<String>> look) {
         long begun = System.nanoTime();
         for (Optional<String> missing = look.get(); missing.isPresent(); missing = look.get()) {
@@ -35,7 +35,10 @@ public final class Polling {
         }
     }
 
-    /** Between two looks; fails when the limit has passed since that {@link System#nanoTime}. */
+    /**
+     * Sleeps between two polls; fails if the timeout has elapsed since {@code startNanos}, a {@link System#nanoTime}
+     * value.
+     */
     static void pause(String what, long begun, Duration limit) {
         if (System.nanoTime() - begun > limit.toNanos()) {
             throw new LabFailure("waited " + limit.toSeconds() + " seconds for " + what);

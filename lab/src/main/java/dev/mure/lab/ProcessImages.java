@@ -11,14 +11,17 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Images for the process runtime, in a directory. Every cluster has these; those named {@code redis} only stand in for the tutorial's.
+ * A directory of images for the process runtime. Every cluster has the following; the {@code redis} images are only
+ * stand-ins for those in the tutorial.
  * <ul>
- * <li>{@code web:1} to {@code web:4}: answer HTTP on port {@code PORT}; the fourth first says what its secret {@code password} is;
- * <li>{@code web:broken}: ends with code 1 at once;
- * <li>{@code redis:3.0.6}, {@code redis:3.0.7}: run until they are told to stop, and stop at once;
- * <li>{@code redis:bad}: ends with code 1 at once, until {@link Steering#repairBadImage};
- * <li>{@code steered:1}, {@code steered:2}: run until they are told to stop, and end when a {@link Steering} lets them;
- * <li>{@code ending:1}: ends by itself when a {@link Steering} says so.
+ * <li>{@code web:1} to {@code web:4}: serve HTTP on port {@code PORT}; {@code web:4} first prints its secret
+ *     {@code password};
+ * <li>{@code web:broken}: exits immediately with code 1;
+ * <li>{@code redis:3.0.6}, {@code redis:3.0.7}: run until they are asked to stop, then exit immediately;
+ * <li>{@code redis:bad}: exits immediately with code 1, until {@link Steering#repairBadImage} is called;
+ * <li>{@code steered:1}, {@code steered:2}: run until they are asked to stop, then exit when {@link Steering} allows
+ *     it;
+ * <li>{@code ending:1}: exits by itself when {@link Steering#end} is called.
  * </ul>
  */
 public final class ProcessImages {
@@ -28,13 +31,13 @@ public final class ProcessImages {
     private static final String BAD = "if ! [ -e \"$STEERING/repaired\" ]; then echo 'bad configuration'; exit 1; fi; ";
     private static final String SERVE = "trap 'kill $!; exit 0' TERM INT; sleep 100000 & wait";
 
-    /** When told to stop it writes {@code stopping.TASK} and ends once there is no file {@code hold} any more. */
+    /** On SIGTERM, writes {@code stopping.TASK} and exits as soon as the file {@code hold} is absent. */
     private static final String STEERED = """
             cd "$STEERING" || exit 99
             trap ': >"stopping.$MURE_TASK_ID"; while [ -e hold ]; do sleep 0.05; done; kill $!; exit 0' TERM
             sleep 100000 & wait
             """;
-    /** Ends with the code that a file {@code end.TASK} holds. */
+    /** Waits for the file {@code end.TASK}, and exits with the code in it. */
     private static final String ENDING = """
             until read -r code 2>/dev/null <"$STEERING/end.$MURE_TASK_ID"; do sleep 0.05; done
             exit "$code"
@@ -59,11 +62,11 @@ public final class ProcessImages {
     }
 
     /**
-     * One more, for all agents.
+     * Adds an image for all agents.
      *
      * @param name {@code NAME:TAG}
-     * @param script what {@code /bin/sh} runs as a task
-     * @param environment {@code NAME=VALUE} each
+     * @param script the script that {@code /bin/sh} runs as the task
+     * @param environment entries of the form {@code NAME=VALUE}
      */
     public void add(String name, String script, String... environment) {
         if (!NAME.matcher(name).matches()) {
@@ -82,7 +85,10 @@ public final class ProcessImages {
         }
     }
 
-    /** By the same Java and jar as this program: nothing else is sure to be on the machine. */
+    /**
+     * Returns the web server's script. It uses this program's JVM and jar, because nothing else is certain to exist on
+     * the host.
+     */
     private static String web(int version) {
         Path jar = Path.of(URI.create(Web.class.getProtectionDomain().getCodeSource().getLocation().toString()));
         return "exec " + quoted(Path.of(System.getProperty("java.home"), "bin", "java"))

@@ -5,22 +5,22 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Sends the signals that {@link Process} does not know. */
+/** Sends signals that {@link Process} does not support. */
 public final class ProcessSignals {
 
     private ProcessSignals() {}
 
-    /** Sends one to a process; one that is gone is no error. */
+    /** Sends a signal to a process. It is not an error if the process has exited. */
     public static void send(String signal, long pid) {
         kill("-s", signal, Long.toString(pid));
     }
 
-    /** Sends one to all processes of a group, as a terminal does. */
+    /** Sends a signal to a process group, as a terminal does. */
     static void sendToGroup(String signal, long leader) {
         kill("-s", signal, "--", "-" + leader);
     }
 
-    /** By the shell's own command: small systems have no such program. */
+    /** Uses the shell builtin, because minimal systems have no {@code kill} executable. */
     private static void kill(String... arguments) {
         List<String> command = new ArrayList<>(List.of("sh", "-c", "kill \"$@\"", "sh"));
         command.addAll(List.of(arguments));

@@ -19,17 +19,17 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A network that can be cut without root. Managers listen on loopback as ever, where programs reach them whatever is cut. But each node
- * has a hosts file by which it finds the others at an address that it alone uses, and there this JVM passes connections on.
+ * A network that can be partitioned without root. Managers listen on loopback as usual, so clients reach them despite
+ * any partition. Each node has its own hosts file, which resolves the other nodes to an address that only this node
+ * uses. At that address this JVM proxies the connections.
  *
- * <p>
- * A cut holds back bytes and the ends of connections, and what it held arrives when it is healed. That is what TCP makes of packets that
- * vanish: nobody gets an error, and each side has to notice the silence by itself.
+ * <p>A partition holds back data and connection closes, and delivers them when it is healed. This is how dropped
+ * packets appear over TCP: there is no error, and each side has to detect the silence by itself.
  */
 public final class RelayNetwork implements Network {
 
     private static final String LOOPBACK = "127.0.0.1";
-    /** Linux has all of 127.0.0.0/8 on its loopback. */
+    /** Linux routes all of 127.0.0.0/8 to the loopback interface. */
     private static final String SUBNET = "127.77.0.";
     private static final int BUFFER_BYTES = 16 << 10;
     private static final int CONNECT_MILLIS = 60_000;
@@ -49,7 +49,9 @@ public final class RelayNetwork implements Network {
     private final Set<Closeable> sockets = new HashSet<>();
     private boolean closed;
 
-    /** @param directory for the hosts files */
+    /**
+     * @param directory the directory for the hosts files
+     */
     public RelayNetwork(Path directory) {
         this.directory = directory;
     }
@@ -75,7 +77,7 @@ public final class RelayNetwork implements Network {
         return node + ".localhost";
     }
 
-    /** At which that node finds all others. */
+    /** Returns the address at which this node reaches all other nodes. */
     private String relayAddress(String node) {
         return SUBNET + (nodes.indexOf(node) + 1);
     }
@@ -88,7 +90,7 @@ public final class RelayNetwork implements Network {
             }
             hosts.append(
                     LOOPBACK + " localhost " + Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).get(0) + "\n");
-            // A node that read half of it would remember for a while that a name is unknown.
+            // Replace the file atomically: a node that read a partial file would cache the failed lookup for a while.
             Files.move(Files.writeString(directory.resolve(".new"), hosts), directory.resolve(node),
                     StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
@@ -106,7 +108,7 @@ public final class RelayNetwork implements Network {
         }
     }
 
-    /** During a cut further callers wait in the kernel's queue, which has a bound. */
+    /** During a partition, further connections wait in the kernel's bounded accept queue. */
     private void accept(ServerSocket door, Direction direction) {
         try (door) {
             while (true) {
@@ -119,7 +121,7 @@ public final class RelayNetwork implements Network {
         }
     }
 
-    @SuppressWarnings("AddressSelection") // Just this one, also in a JVM that prefers IPv6.
+    @SuppressWarnings("AddressSelection") // Exactly this address, even if the JVM prefers IPv6.
     private void connect(Socket caller, Socket called, int port, Direction direction) {
         try {
             called.connect(new InetSocketAddress(LOOPBACK, port), CONNECT_MILLIS);
@@ -141,10 +143,10 @@ public final class RelayNetwork implements Network {
                 to.getOutputStream().write(buffer, 0, count);
             }
         } catch (IOException e) {
-            // An end like any other.
+            // Handled like a normal close.
         }
         awaitOpen(direction);
-        // Which ends the way back too: nodes close no connection by halves.
+        // This also ends the opposite direction, which is safe because nodes never half-close.
         release(to);
     }
 
@@ -171,7 +173,7 @@ public final class RelayNetwork implements Network {
         try {
             socket.close();
         } catch (IOException e) {
-            // It is gone either way.
+            // The socket is released either way.
         }
     }
 

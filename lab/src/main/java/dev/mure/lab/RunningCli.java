@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** A command that runs at the same time as the test goes on. */
+/** A CLI command that runs concurrently with the test. */
 public final class RunningCli {
 
     private static final Executor READERS = task -> Daemons.start("mure-output", task);
@@ -34,7 +34,7 @@ public final class RunningCli {
         this.end = process.onExit().thenApply(ended -> System.nanoTime());
     }
 
-    /** Waits for its end; at the limit it is killed and the test fails. */
+    /** Waits until the command exits. After the timeout, kills the command and fails. */
     public CliResult await(Duration limit) {
         try {
             if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -51,22 +51,22 @@ public final class RunningCli {
         }
     }
 
-    /** Ctrl-C: the terminal tells the command and all that it started. */
+    /** Simulates Ctrl-C: sends SIGINT to the command and all processes that it started. */
     public void interrupt() {
         ProcessSignals.sendToGroup("INT", process.pid());
     }
 
-    /** It hears nothing of its end. */
+    /** Sends SIGKILL to the process group, so the command cannot clean up. */
     public void kill() {
         ProcessSignals.sendToGroup("KILL", process.pid());
     }
 
-    /** What it has printed so far. */
+    /** Returns the standard output so far. */
     public String written() {
         return written.toString(StandardCharsets.UTF_8);
     }
 
-    /** Whether it still runs. */
+    /** True if the command is still running. */
     public boolean isAlive() {
         return process.isAlive();
     }

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A file system in memory, which a test can fill. Needs root. */
+/** A small tmpfs that a test can fill. Requires root. */
 public final class SmallDisk {
 
     private static final int BYTES = 128 << 20;
@@ -19,7 +19,7 @@ public final class SmallDisk {
         this.directory = directory;
     }
 
-    /** Whether this process may make one. */
+    /** True if this process is permitted to mount one. */
     public static boolean isPossible() {
         try (ClusterFolder probe = ClusterFolder.create("mure-disk-")) {
             mount(probe.folder("disk"));
@@ -29,13 +29,13 @@ public final class SmallDisk {
         }
     }
 
-    /** What is in that directory from now on lies on it. It goes with the {@link ClusterFolder} in which that is. */
+    /** Mounts a disk on the directory. It is unmounted when the enclosing {@link ClusterFolder} is closed. */
     static SmallDisk mount(Path directory) {
         SystemCommand.run(List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + BYTES, "tmpfs", directory.toString()));
         return new SmallDisk(directory);
     }
 
-    /** Leaves no room on it. */
+    /** Uses up all free space. */
     public void fill() {
         try (OutputStream out = Files.newOutputStream(ballast())) {
             byte[] block = new byte[BLOCK];
@@ -43,11 +43,11 @@ public final class SmallDisk {
                 out.write(block);
             }
         } catch (IOException e) {
-            // It is full.
+            // The disk is full.
         }
     }
 
-    /** Makes the room free again. */
+    /** Frees the space used by {@link #fill}. */
     public void free() {
         try {
             Files.deleteIfExists(ballast());

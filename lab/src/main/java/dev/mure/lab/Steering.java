@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Tells the tasks of the steered images what to do, through files. So a test holds them at the point that it is about. */
+/**
+ * Controls the tasks of the {@link ProcessImages} through files, so that a test can hold them at the point under test.
+ */
 public final class Steering {
 
     private static final String STOPPING = "stopping.";
@@ -18,7 +20,7 @@ public final class Steering {
         this.directory = directory;
     }
 
-    /** Lets a task of {@code ending:1} end by itself. */
+    /** Makes a task of {@code ending:1} exit by itself. */
     public void end(String taskId, int exitCode) {
         try {
             Path unfinished = directory.resolve("new");
@@ -29,12 +31,12 @@ public final class Steering {
         }
     }
 
-    /** From now on {@code redis:bad} is as good as the others. */
+    /** Makes {@code redis:bad} behave like the other {@code redis} images from now on. */
     public void repairBadImage() {
         write("repaired");
     }
 
-    /** From now on tasks that are told to stop do not end before {@link #release}. */
+    /** Prevents tasks that are asked to stop from exiting until {@link #release}. */
     public void holdStopping() {
         write("hold");
     }
@@ -48,12 +50,12 @@ public final class Steering {
         }
     }
 
-    /** As at first; no task may be left. */
+    /** Restores the initial state. No task may be running. */
     void reset() {
         TestFolder.empty(directory);
     }
 
-    /** Ids of all tasks that were ever told to stop. */
+    /** Returns the ids of all tasks that have been asked to stop. */
     public SortedSet<String> toldToStop() {
         SortedSet<String> ids = new TreeSet<>();
         try (var entries = Files.newDirectoryStream(directory, STOPPING + "*")) {

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The wall clock of one process, set by a test while it runs, as by an administrator or a time server. The time by which the process
- * waits is not touched. A small library in C that is loaded before all others makes it: see {@code lab/src/clock}.
+ * The wall clock of one process, which a test can step at run time as an administrator or a time server would. The
+ * monotonic clock is unaffected. Implemented by a small preloaded C library: see {@code lab/src/clock}.
  */
 public final class SteppedClock {
 
@@ -29,7 +29,7 @@ public final class SteppedClock {
         this.file = file;
     }
 
-    /** Whether there is a library for this processor, and programs load it from where clusters are. */
+    /** True if the library exists for this architecture and can be loaded from the directory that holds clusters. */
     public static boolean isPossible() {
         try (ClusterFolder probe = ClusterFolder.create("mure-clock-")) {
             List<String> command = new ArrayList<>(List.of("env"));
@@ -42,7 +42,7 @@ public final class SteppedClock {
         }
     }
 
-    /** A clock that is set as {@link #step} does. */
+    /** Creates a clock with an initial offset, as for {@link #step}. */
     static SteppedClock of(Path file, Duration offset) {
         SteppedClock clock = new SteppedClock(file);
         clock.installLibrary();
@@ -50,18 +50,18 @@ public final class SteppedClock {
         return clock;
     }
 
-    /** What the process has to be started with. */
+    /** Returns the environment variables with which the process must be started. */
     Map<String, String> environment() {
         return Map.of("LD_PRELOAD", library().toString(), "STEPPED_CLOCK", file.toString());
     }
 
-    /** Sets it to so much after the right time, before it if negative. */
+    /** Sets the clock's offset from the real time; a negative offset is in the past. */
     public void step(Duration offset) {
         ByteBuffer seconds = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder()).putLong(offset.toSeconds())
                 .flip();
         try (FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            // At once, and in the file that the process has mapped.
+            // A single write in place, because the process has mapped this file.
             channel.write(seconds, 0);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -6,14 +6,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A program of the machine that a test needs. */
+/** Runs host executables that a test needs. */
 public final class SystemCommand {
 
     private static final long LIMIT_SECONDS = 10;
 
     private SystemCommand() {}
 
-    /** Runs it, and answers what it said; fails with that if it does. */
+    /** Runs a command and returns its output; fails with that output if the command fails. */
     public static String run(List<String> command) {
         try {
             Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -10,27 +10,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A living process of this machine, as the system shows it.
+ * A live process on this host, as shown in {@code /proc}.
  *
- * @param environment
- *            its variables, each with a NUL after it; empty for processes of other users
- * @param commandLine
- *            its program and arguments, each with a NUL after it
- * @param leadsGroup
- *            whether it is the one after which its process group is named
+ * @param environment its variables, each terminated by NUL; empty for processes of other users
+ * @param commandLine its executable and arguments, each terminated by NUL
+ * @param leadsGroup true if it is the leader of its process group
  */
 public record SystemProcess(long pid, String environment, String commandLine, boolean leadsGroup) {
 
     private static final int MOST_LOOKS = 1_000;
 
-    /** All there are now. */
+    /** Returns all live processes. */
     public static List<SystemProcess> all() {
         List<SystemProcess> processes = new ArrayList<>();
         try (var entries = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path entry : entries) {
                 String environment = environment(entry);
                 String commandLine = read(entry.resolve("cmdline"));
-                // Read last, so that what was read before is of one that lives.
+                // Read the state last, so that the values above are known to be from a live process.
                 Stat.parse(read(entry.resolve("stat"))).filter(Stat::isAlive).ifPresent(stat -> processes
                         .add(new SystemProcess(stat.pid(), environment, commandLine, stat.pid() == stat.group())));
             }
@@ -40,7 +37,10 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
         return processes;
     }
 
-    /** For a moment a process has none, while it becomes another program. The kernel's own never have a program. */
+    /**
+     * Retries an empty read, because a process briefly has no environment during exec. Kernel threads have no
+     * executable and are not retried.
+     */
     private static String environment(Path process) {
         String environment = read(process.resolve("environ"));
         for (int looks = 0; looks < MOST_LOOKS && environment.isEmpty()
@@ -51,12 +51,12 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
         return environment;
     }
 
-    /** Whether its environment or its command line has the text. */
+    /** True if the environment or the command line contains the string. */
     public boolean mentions(String text) {
         return environment.contains(text) || commandLine.contains(text);
     }
 
-    /** Value of a variable; empty if it has none. */
+    /** Returns the value of an environment variable; empty if it is not set. */
     public String variable(String name) {
         for (String variable : environment.split("\0")) {
             if (variable.startsWith(name + "=")) {
@@ -66,7 +66,7 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
         return "";
     }
 
-    /** Empty for a process that ended meanwhile. */
+    /** Returns an empty string if the process has exited in the meantime. */
     private static String read(Path file) {
         try {
             return Files.readString(file, StandardCharsets.ISO_8859_1);
@@ -75,7 +75,7 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
         }
     }
 
-    /** The first words of {@code /proc/PID/stat}: number, (name), state, parent, group. */
+    /** The leading fields of {@code /proc/PID/stat}: pid, (name), state, parent, group. */
     private record Stat(long pid, char state, long group) {
 
         static Optional<Stat> parse(String text) {
@@ -88,7 +88,7 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
                     Long.parseLong(words[2])));
         }
 
-        /** Not one that is dead and only waits to be collected. */
+        /** False for zombie and dead processes. */
         boolean isAlive() {
             return state != 'Z' && state != 'X';
         }

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What really runs: the processes of tasks under a directory, read from the system and not from Mure. They are known by the
- * variable that the process runtime gives them.
+ * Finds the processes of the tasks under a directory by querying the operating system, not Mure. They are identified by
+ * the environment variable that the process runtime sets.
  */
 final class TaskProcesses {
 
@@ -18,8 +18,8 @@ final class TaskProcesses {
     private TaskProcesses() {}
 
     /**
-     * By id, the tasks that have a living process, with the numbers of those that lead a group. The others come and go as
-     * the task's program likes.
+     * Returns the pids of the process group leaders of each task that has a live process, by task id. Other processes
+     * are omitted, because a task may start and stop them at will.
      */
     static Map<String, SortedSet<Long>> under(Path directory) {
         Map<String, SortedSet<Long>> tasks = new TreeMap<>();
@@ -32,7 +32,7 @@ final class TaskProcesses {
         return tasks;
     }
 
-    /** The directory keeps clusters apart that run on this machine at the same time. */
+    /** Filters by directory to separate clusters that run concurrently on this host. */
     private static List<SystemProcess> find(Path directory) {
         return SystemProcess.all().stream()
                 .filter(process -> process.environment().contains(directory + "/"))

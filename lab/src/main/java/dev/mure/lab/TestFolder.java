@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A temporary directory. Its path is short, since those of sockets may have about a hundred characters. */
+/** A temporary directory. Its path is short, because Unix socket paths are limited to about a hundred characters. */
 public record TestFolder(Path path) implements AutoCloseable {
 
-    /** Makes a new one. */
+    /** Creates a temporary directory. */
     public static TestFolder create() {
         try {
             return new TestFolder(Files.createTempDirectory("mure-it-").toRealPath());
@@ -20,7 +20,7 @@ public record TestFolder(Path path) implements AutoCloseable {
         }
     }
 
-    /** A directory in it, made if need be. */
+    /** Returns a subdirectory, creating it if necessary. */
     public Path folder(String name) {
         try {
             return Files.createDirectories(path.resolve(name));
@@ -34,7 +34,7 @@ public record TestFolder(Path path) implements AutoCloseable {
         delete(path);
     }
 
-    /** Removes all that is in a directory, and leaves the directory. */
+    /** Deletes the content of a directory, but not the directory itself. */
     public static void empty(Path directory) {
         try (Stream<Path> entries = Files.list(directory)) {
             entries.forEach(TestFolder::delete);
@@ -43,7 +43,7 @@ public record TestFolder(Path path) implements AutoCloseable {
         }
     }
 
-    /** Removes a directory with all that is in it. What disappears meanwhile is no error. */
+    /** Deletes a directory recursively. Tolerates files that disappear concurrently. */
     public static void delete(Path directory) {
         if (!Files.exists(directory)) {
             return;

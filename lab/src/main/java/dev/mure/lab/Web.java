@@ -10,11 +10,13 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Phaser;
 
-/** The program of the images {@code web}: answers HTTP requests, and finishes what it has begun when it is told to stop. */
+/** The program in the {@code web} images: serves HTTP, and completes requests in flight when it is asked to stop. */
 final class Web {
     private Web() {}
 
-    /** @param arguments what to answer */
+    /**
+     * @param arguments the response body
+     */
     public static void main(String[] arguments) throws IOException {
         byte[] answer = ("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + arguments[0] + "\n")
                 .getBytes(StandardCharsets.UTF_8);
@@ -35,7 +37,7 @@ final class Web {
                     underWay.arriveAndDeregister();
                 });
             } catch (SocketException e) {
-                // It was told to stop.
+                // The shutdown hook closed the socket.
             }
         }
     }
@@ -58,7 +60,7 @@ final class Web {
             }
             client.getOutputStream().write(answer);
         } catch (IOException e) {
-            // The client has gone.
+            // The client has disconnected.
         }
     }
 }

@@ -1,4 +1,7 @@
-/** A real cluster on this machine and the means to break it: under {@code mure lab}, {@code mure demo}, the testkit and our own tests. */
+/**
+ * A real cluster on this host, with fault injection. Used by {@code mure lab}, {@code mure demo}, the testkit and
+ * Mure's own tests.
+ */
 @NullMarked
 package dev.mure.lab;
 
